@@ -225,11 +225,11 @@ final class SeedDiagnosis {
             case NO_SECRET ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "the cluster there has no cluster-secret and this member has one",
-                        "set the same" + " cluster-secret on all members" + founding));
+                        "set the same cluster-secret on all members" + founding));
             case OTHER_SECRET ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "a member with another cluster-secret answers there",
-                        "set the same cluster-secret on all" + " members, or " + invite() + founding));
+                        "set the same cluster-secret on all members, or " + invite() + founding));
             case TOKEN_EXPIRED ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "the join-token of this member has expired" + (detail.isEmpty() ? "" : " (" + detail + ")"),

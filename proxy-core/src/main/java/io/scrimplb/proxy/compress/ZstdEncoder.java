@@ -51,7 +51,7 @@ final class ZstdEncoder implements Encoder {
                     .warn(
                             "responses are compressed with gzip only, because the library for zstd cannot be loaded:"
                                     + " {}. The library needs Linux on x86-64 or aarch64. In addition, java.io.tmpdir must be"
-                                    + " writable and" + " not mounted with noexec",
+                                    + " writable and not mounted with noexec",
                             String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
             return false;
         }

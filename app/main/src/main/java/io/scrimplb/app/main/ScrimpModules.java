@@ -2,12 +2,12 @@ package io.scrimplb.app.main;
 
 import io.scrimplb.app.access.AccessModule;
 import io.scrimplb.app.acme.AcmeModule;
-import io.scrimplb.app.hosting.HostingModule;
-import io.scrimplb.app.platform.config.ConfigSchema;
-import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.hosting.HostingModule;
 import io.scrimplb.app.monitoring.MonitoringModule;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import java.util.ArrayList;

@@ -5,11 +5,11 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.platform.process.GeneratedPage;
-import io.scrimplb.app.platform.process.MainSources;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.platform.process.GeneratedPage;
+import io.scrimplb.app.platform.process.MainSources;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import java.io.IOException;

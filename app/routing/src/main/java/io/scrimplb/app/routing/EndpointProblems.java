@@ -2,8 +2,8 @@ package io.scrimplb.app.routing;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.PortWatch;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.PortWatch;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.disk.DiskQueue;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.seed.address.HostLookup;

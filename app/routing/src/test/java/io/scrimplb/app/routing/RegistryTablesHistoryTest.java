@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.TableSimulation;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.registry.Registry;

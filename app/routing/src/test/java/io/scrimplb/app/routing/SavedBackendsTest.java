@@ -3,12 +3,12 @@ package io.scrimplb.app.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;

@@ -3,9 +3,9 @@ package io.scrimplb.app.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;

@@ -12,6 +12,7 @@ import io.scrimplb.app.access.cli.HashPasswordCommand;
 import io.scrimplb.app.access.config.AutoBanSchema;
 import io.scrimplb.app.access.config.ConsoleSchema;
 import io.scrimplb.app.access.config.LoginSchema;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.config.ConfigSection;
@@ -20,7 +21,6 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
-import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
@@ -81,7 +81,10 @@ public final class AccessModule implements FeatureModule {
                 applyAgain));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
-        balancer.add(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(new BanResources(bans).resources()))));
+        balancer.add(
+                bans,
+                rates,
+                Feature.onOpen(to -> to.addResources(to.afterCatchUp(new BanResources(bans).resources()))));
         balancer.add(FeatureGroup.LOGINS, auth);
         balancer.add(FeatureGroup.CONSOLE, console);
         balancer.extend(new BalancerExtension() {

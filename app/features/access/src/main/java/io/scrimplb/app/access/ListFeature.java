@@ -1,11 +1,11 @@
 package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.lists.ExternalLists;
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.application.AddedDirs;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.jvm.MemoryPlan;
-import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.proxy.spec.ClientListSpec;

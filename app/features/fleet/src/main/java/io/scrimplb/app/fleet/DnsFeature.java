@@ -2,6 +2,10 @@ package io.scrimplb.app.fleet;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.fleet.dns.DnsService;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
 import io.scrimplb.app.platform.feature.Feature;
@@ -9,10 +13,6 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.StartException;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.fleet.config.DnsConfig;
-import io.scrimplb.app.fleet.config.VirtualIpConfig;
-import io.scrimplb.app.fleet.dns.DnsService;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;

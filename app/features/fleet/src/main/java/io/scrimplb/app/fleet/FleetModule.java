@@ -1,10 +1,5 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.platform.cli.CommandContext;
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.LoadBalancerConfig;
-import io.scrimplb.app.platform.feature.Feature;
-import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.cli.OrchestratorCommand;
 import io.scrimplb.app.fleet.cli.StoreCommand;
@@ -22,6 +17,11 @@ import io.scrimplb.app.fleet.postgresql.PostgresStore;
 import io.scrimplb.app.fleet.tree.Parents;
 import io.scrimplb.app.fleet.vip.VirtualIp;
 import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.platform.metrics.MetricSamples;
-import io.scrimplb.app.platform.metrics.Metrics;
-import io.scrimplb.app.platform.store.StoreStatus;
 import io.scrimplb.app.fleet.dns.DnsService;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
 import io.scrimplb.app.fleet.postgresql.PostgresStore;
 import io.scrimplb.app.fleet.vip.VirtualIp;
+import io.scrimplb.app.platform.metrics.MetricSamples;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.store.StoreStatus;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;

@@ -2,14 +2,14 @@ package io.scrimplb.app.hosting;
 
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.cluster.RefusalReports;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.ClusterMembership;

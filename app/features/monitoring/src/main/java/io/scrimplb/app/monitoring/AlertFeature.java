@@ -1,14 +1,14 @@
 package io.scrimplb.app.monitoring;
 
+import io.scrimplb.app.monitoring.alert.AlertSources;
+import io.scrimplb.app.monitoring.alert.Alerts;
+import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.monitoring.alert.AlertSources;
-import io.scrimplb.app.monitoring.alert.Alerts;
-import io.scrimplb.app.monitoring.config.AlertConfig;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;

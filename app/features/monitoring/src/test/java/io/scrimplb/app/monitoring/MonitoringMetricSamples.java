@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring;
 
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
+import io.scrimplb.app.monitoring.metrics.MachineCollector;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.metrics.MetricSamples;
 import io.scrimplb.app.platform.metrics.Metrics;
-import io.scrimplb.app.monitoring.metrics.FakeTraffic;
-import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
-import io.scrimplb.app.monitoring.metrics.MachineCollector;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.HostLoad;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.main.backend;
 
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.ClusterSetup;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Features;
 import io.scrimplb.app.platform.feature.RunningRole;
 import io.scrimplb.app.platform.process.StartException;
-import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.membership.Role;

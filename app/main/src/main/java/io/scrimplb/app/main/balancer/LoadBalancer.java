@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.balancer;
 
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.ClusterSetup;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
@@ -13,7 +14,6 @@ import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.handover.HandoverState;
 import io.scrimplb.app.platform.process.handover.Successor;
-import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.roles.balancer.AccessLogSlot;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;

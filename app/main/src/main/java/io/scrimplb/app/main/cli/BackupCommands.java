@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -14,8 +16,6 @@ import io.scrimplb.app.platform.process.state.Restoration;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;

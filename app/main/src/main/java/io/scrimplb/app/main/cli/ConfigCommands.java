@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -12,7 +13,6 @@ import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.PrintWriter;

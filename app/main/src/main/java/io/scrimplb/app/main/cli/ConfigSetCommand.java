@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -8,7 +9,6 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.SavedFlags;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;

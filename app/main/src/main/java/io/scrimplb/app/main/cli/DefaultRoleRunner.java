@@ -1,5 +1,10 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.main.demo.Demo;
+import io.scrimplb.app.main.runtime.LoadBalancerProcess;
+import io.scrimplb.app.main.runtime.SignalLoop;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.RoleRunner;
@@ -15,11 +20,6 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.main.demo.Demo;
-import io.scrimplb.app.main.runtime.LoadBalancerProcess;
-import io.scrimplb.app.main.runtime.SignalLoop;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;

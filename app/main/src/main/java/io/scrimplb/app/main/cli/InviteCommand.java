@@ -2,6 +2,7 @@ package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.api.CredentialResources;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.config.TokenFlags;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.util.LinkedHashMap;

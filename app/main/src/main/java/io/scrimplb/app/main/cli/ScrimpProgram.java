@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -8,8 +10,6 @@ import io.scrimplb.app.platform.cli.RoleRunner;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Version;
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.ApiToken;
 import io.scrimplb.app.platform.admin.ApiTokenKey;
@@ -13,8 +15,6 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cluster.ClusterBootstrap;
 import io.scrimplb.app.platform.config.TokenFlags;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

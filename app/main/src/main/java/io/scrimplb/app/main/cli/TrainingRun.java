@@ -1,11 +1,11 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.platform.cli.CommandSpecs;
-import io.scrimplb.app.platform.cli.ExitCode;
-import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.main.runtime.ProgramClasses;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.process.StartException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.platform.cli.CommandSpecs;
 import io.scrimplb.app.platform.cli.ExitCode;
-import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.io.UntrustedText;
 import java.io.PrintWriter;
 import java.util.Arrays;

@@ -2,11 +2,11 @@ package io.scrimplb.app.main.demo;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.platform.config.application.AnnouncementRequest;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.config.application.AnnouncementRequest;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.lease.LeaseRequest;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.io.BoundedHttpClient;

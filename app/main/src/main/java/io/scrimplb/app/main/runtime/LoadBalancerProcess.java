@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.runtime;
 
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Version;
@@ -15,8 +17,6 @@ import io.scrimplb.app.platform.process.handover.SuccessorProcess;
 import io.scrimplb.app.platform.process.jvm.CompilerPriority;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.main.balancer.LoadBalancer;
-import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.io.Backoff;

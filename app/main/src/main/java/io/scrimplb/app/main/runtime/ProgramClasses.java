@@ -1,9 +1,9 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.platform.feature.RunningRole;
-import io.scrimplb.app.platform.process.jvm.ClassDataArchive;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.platform.feature.RunningRole;
+import io.scrimplb.app.platform.process.jvm.ClassDataArchive;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import java.io.File;
 import java.io.IOException;

@@ -4,11 +4,11 @@ import static io.scrimplb.app.main.BuiltModules.FILES;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.io.IpLiteral;

@@ -1,18 +1,16 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.SessionHost;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.SessionHost;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;

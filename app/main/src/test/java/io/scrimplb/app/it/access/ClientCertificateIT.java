@@ -1,12 +1,12 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.nio.charset.StandardCharsets;

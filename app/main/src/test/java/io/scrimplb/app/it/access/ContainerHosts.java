@@ -1,9 +1,9 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;

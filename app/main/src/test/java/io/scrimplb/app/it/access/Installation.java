@@ -1,17 +1,16 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Rig;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
 import io.scrimplb.app.it.access.Intent.Definition;
 import io.scrimplb.app.it.access.Intent.Duty;
 import io.scrimplb.app.it.access.Intent.Lock;
 import io.scrimplb.app.it.access.Intent.Route;
 import io.scrimplb.app.it.access.Intent.Url;
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;

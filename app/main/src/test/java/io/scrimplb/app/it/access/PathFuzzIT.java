@@ -1,10 +1,5 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.app.main.BuiltModules.FILES;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
@@ -13,7 +8,12 @@ import static org.assertj.core.api.Assertions.fail;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;

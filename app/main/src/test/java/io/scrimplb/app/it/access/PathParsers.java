@@ -1,13 +1,12 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.PhpFpm;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.scrimplb.app.it.rig.PhpFpm;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

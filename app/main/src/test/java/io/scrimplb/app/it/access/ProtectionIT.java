@@ -1,8 +1,8 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.nio.file.Files;

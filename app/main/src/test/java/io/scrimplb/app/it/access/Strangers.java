@@ -1,11 +1,11 @@
 package io.scrimplb.app.it.access;
 
-import io.scrimplb.app.it.rig.HttpClientConnection;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 
-import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
 import io.scrimplb.app.it.access.Intent.Duty;
 import io.scrimplb.app.it.access.Intent.Url;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.it.certificates;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.order.Pebble;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.testing.Part;

@@ -1,20 +1,18 @@
 package io.scrimplb.app.it.certificates;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Dig;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.Knot;
 import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.Dig;
+import io.scrimplb.app.it.rig.Knot;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;

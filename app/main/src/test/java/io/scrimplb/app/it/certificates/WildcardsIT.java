@@ -1,13 +1,11 @@
 package io.scrimplb.app.it.certificates;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.URI;

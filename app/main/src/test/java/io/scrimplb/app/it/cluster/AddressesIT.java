@@ -1,13 +1,13 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;

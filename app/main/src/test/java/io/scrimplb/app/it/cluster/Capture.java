@@ -1,10 +1,10 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Output;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Output;
 import io.scrimplb.testing.Prerequisite;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

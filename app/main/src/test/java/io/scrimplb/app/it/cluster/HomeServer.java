@@ -1,10 +1,10 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.SessionHost;
-import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.BigBodyEndpoint;
-import io.scrimplb.app.it.rig.WebSocketClient;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.SessionHost;
 import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.WebSocketClient;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

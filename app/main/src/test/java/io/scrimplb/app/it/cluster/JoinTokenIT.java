@@ -1,11 +1,11 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

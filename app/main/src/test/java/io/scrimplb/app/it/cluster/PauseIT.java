@@ -1,19 +1,17 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.app.platform.peers.PauseDetector;
-import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Role;

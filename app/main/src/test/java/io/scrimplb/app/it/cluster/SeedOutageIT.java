@@ -1,10 +1,9 @@
 package io.scrimplb.app.it.cluster;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Admin;
 import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;

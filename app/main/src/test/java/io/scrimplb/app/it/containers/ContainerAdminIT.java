@@ -1,10 +1,9 @@
 package io.scrimplb.app.it.containers;
 
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;

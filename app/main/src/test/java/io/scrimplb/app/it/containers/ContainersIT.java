@@ -1,19 +1,18 @@
 package io.scrimplb.app.it.containers;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static io.scrimplb.app.hosting.containers.ScriptedEngine.container;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
@@ -72,8 +71,8 @@ class ContainersIT {
     }
 
     private void backend(Consumer<ObjectNode> settings, Optional<Path> state) throws Exception {
-        Path file = site.backendFile(
-                config -> settings.accept(config.put("cluster-secret", Site.SECRET).putObject("backend-config")));
+        Path file = site.backendFile(config ->
+                settings.accept(config.put("cluster-secret", Site.SECRET).putObject("backend-config")));
         rig.closing(Backend.start(Site.load(file, Role.BACKEND), state));
     }
 

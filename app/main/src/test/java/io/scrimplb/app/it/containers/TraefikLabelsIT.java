@@ -1,19 +1,19 @@
 package io.scrimplb.app.it.containers;
 
-import io.scrimplb.app.it.rig.Trust;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Trust;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.io.Json;
 import io.scrimplb.testing.Part;

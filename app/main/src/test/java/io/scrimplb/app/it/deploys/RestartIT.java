@@ -1,23 +1,22 @@
 package io.scrimplb.app.it.deploys;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.SessionHost;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.FreshConnections;
-import io.scrimplb.app.it.rig.Load;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.FreshConnections;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Load;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.SessionHost;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;

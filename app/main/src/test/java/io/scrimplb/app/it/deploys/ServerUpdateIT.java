@@ -1,16 +1,15 @@
 package io.scrimplb.app.it.deploys;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Load;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Load;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;

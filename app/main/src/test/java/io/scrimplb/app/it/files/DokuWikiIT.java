@@ -1,6 +1,5 @@
 package io.scrimplb.app.it.files;
 
-import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;

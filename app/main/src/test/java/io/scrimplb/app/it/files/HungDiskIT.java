@@ -1,18 +1,16 @@
 package io.scrimplb.app.it.files;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;

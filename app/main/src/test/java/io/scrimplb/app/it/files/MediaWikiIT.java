@@ -1,9 +1,8 @@
 package io.scrimplb.app.it.files;
 
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.nio.file.Path;

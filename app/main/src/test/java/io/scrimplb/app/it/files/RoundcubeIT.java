@@ -1,9 +1,8 @@
 package io.scrimplb.app.it.files;
 
-import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.PostgresServer;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Dig;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.Dig;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.PostgresServer;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;

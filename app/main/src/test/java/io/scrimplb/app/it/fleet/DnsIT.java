@@ -1,21 +1,21 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Dig;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.Knot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.fleet.DnsFeature;
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.Dig;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Knot;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;

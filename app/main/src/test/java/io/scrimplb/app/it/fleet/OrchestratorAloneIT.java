@@ -1,16 +1,15 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;

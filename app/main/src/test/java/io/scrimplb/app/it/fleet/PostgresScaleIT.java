@@ -1,15 +1,15 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.ResidentMemory;
-import io.scrimplb.app.it.rig.PostgresServer;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.PostgresServer;
+import io.scrimplb.app.it.rig.ResidentMemory;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,18 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.PostgresServer;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.Migrations;
+import io.scrimplb.app.fleet.postgresql.PostgresStore;
+import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
+import io.scrimplb.app.it.rig.PostgresServer;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
@@ -19,11 +24,6 @@ import io.scrimplb.app.platform.store.Edits;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.fleet.database.Database;
-import io.scrimplb.app.fleet.database.Migrations;
-import io.scrimplb.app.fleet.postgresql.PostgresStore;
-import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
 import io.scrimplb.app.roles.balancer.ActiveConfig;
 import io.scrimplb.testing.Part;
 import java.io.IOException;

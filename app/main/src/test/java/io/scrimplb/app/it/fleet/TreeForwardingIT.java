@@ -1,12 +1,12 @@
 package io.scrimplb.app.it.fleet;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.TestEndpoint;
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.AdminState;

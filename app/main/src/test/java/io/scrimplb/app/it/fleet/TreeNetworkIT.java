@@ -1,16 +1,16 @@
 package io.scrimplb.app.it.fleet;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.it.floods;
 
-import io.scrimplb.app.it.rig.MemoryMode;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.scrimplb.app.it.rig.MemoryMode;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.it.floods;
 
-import io.scrimplb.app.platform.feature.RunningRole;
 import io.scrimplb.app.main.runtime.SignalLoop;
+import io.scrimplb.app.platform.feature.RunningRole;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;

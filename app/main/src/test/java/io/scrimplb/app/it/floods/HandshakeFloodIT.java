@@ -1,20 +1,20 @@
 package io.scrimplb.app.it.floods;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.Trust;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.ResidentMemory;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Http3Application;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
-import io.scrimplb.app.it.rig.MemoryMode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.Http3Application;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.MemoryMode;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.ResidentMemory;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Trust;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.EnrollmentClient;

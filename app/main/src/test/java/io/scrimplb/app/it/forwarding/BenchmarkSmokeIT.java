@@ -1,13 +1,13 @@
 package io.scrimplb.app.it.forwarding;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.JarOnly;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.JarOnly;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;

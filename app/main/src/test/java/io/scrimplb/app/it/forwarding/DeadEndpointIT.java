@@ -1,11 +1,10 @@
 package io.scrimplb.app.it.forwarding;
 
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.it.forwarding;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.filter.RequestFilter;

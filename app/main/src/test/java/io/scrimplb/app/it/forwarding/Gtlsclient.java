@@ -1,9 +1,9 @@
 package io.scrimplb.app.it.forwarding;
 
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Rig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

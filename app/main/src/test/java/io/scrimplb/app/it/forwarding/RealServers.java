@@ -1,7 +1,6 @@
 package io.scrimplb.app.it.forwarding;
 
 import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Rig;
 import java.io.IOException;
 import java.nio.file.Files;

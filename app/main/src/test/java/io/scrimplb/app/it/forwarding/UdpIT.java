@@ -1,24 +1,24 @@
 package io.scrimplb.app.it.forwarding;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.SessionHost;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.ResidentMemory;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.FreshConnections;
-import io.scrimplb.app.it.rig.Dig;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Ports;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.TestEndpoint;
-import io.scrimplb.app.it.rig.Knot;
 import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.Dig;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.FreshConnections;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Knot;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.ResidentMemory;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.SessionHost;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;

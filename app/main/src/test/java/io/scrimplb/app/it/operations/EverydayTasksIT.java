@@ -1,13 +1,13 @@
 package io.scrimplb.app.it.operations;
 
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.testing.Part;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.it.rig;
 
-import io.netty.channel.unix.IntegerUnixChannelOption;
-import io.netty.channel.ChannelOption;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.ChannelOption;
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -145,7 +145,8 @@ public final class Fabric implements AutoCloseable {
     }
 
     /** Adds the place at which applications of the hosts are reached by one of them alone, by a wire of their own. */
-    public void applicationWire(String place, String host, List<Integer> numbers) throws IOException, InterruptedException {
+    public void applicationWire(String place, String host, List<Integer> numbers)
+            throws IOException, InterruptedException {
         namespace(place);
         ip("link", "add", "wire", "netns", name(host), "type", "veth", "peer", "name", "wire", "netns", name(place));
         ip("-n", name(host), "addr", "add", WIRE + "1/24", "dev", "wire");

@@ -53,7 +53,8 @@ public final class TestEndpoint implements AutoCloseable {
     }
 
     /** @param server a socket that is not bound yet, such as one for TLS */
-    public static TestEndpoint at(ServerSocket server, InetSocketAddress address, Application application) throws IOException {
+    public static TestEndpoint at(ServerSocket server, InetSocketAddress address, Application application)
+            throws IOException {
         server.setReuseAddress(true);
         server.bind(address, 4096);
         TestEndpoint origin = new TestEndpoint(server, application);

@@ -1,20 +1,19 @@
 package io.scrimplb.app.it.setup;
 
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Dig;
-import io.scrimplb.app.it.rig.Podman;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
-import io.scrimplb.app.it.rig.Knot;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Knot;
+import io.scrimplb.app.it.rig.Podman;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.monitoring.console.Browser;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

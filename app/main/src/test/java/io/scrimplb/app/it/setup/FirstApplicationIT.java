@@ -1,15 +1,15 @@
 package io.scrimplb.app.it.setup;
 
-import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.it.rig.Fabric;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.it.rig.Fabric;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.monitoring.console.Browser;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.it.setup;
 
-import io.scrimplb.app.it.rig.Figures;
-import io.scrimplb.app.it.rig.JarOnly;
-import io.scrimplb.app.it.rig.Site;
-import io.scrimplb.app.it.rig.HttpClientConnection;
-import io.scrimplb.app.it.rig.Scrimp;
-import io.scrimplb.app.it.rig.Rig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.scrimplb.app.it.rig.Figures;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.JarOnly;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;

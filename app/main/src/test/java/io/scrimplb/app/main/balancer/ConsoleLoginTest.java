@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.auth.oidc.TestProvider;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.nio.file.Path;

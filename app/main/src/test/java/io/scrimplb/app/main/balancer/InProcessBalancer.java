@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
-import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;

@@ -3,13 +3,13 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.RoleRunner;
 import io.scrimplb.app.platform.config.SeedSourceConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
@@ -141,7 +141,7 @@ class CommandLineTest {
                 "config | scrimp: a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config validate' | scrimp config",
                 "token | scrimp: a command is missing; use 'scrimp token create' or 'scrimp token list' | scrimp token",
                 "token creat | scrimp: unknown command 'creat' (did you mean 'create'?) | scrimp token",
-                "config secret extra | scrimp: unknown command 'extra' |" + " scrimp config secret",
+                "config secret extra | scrimp: unknown command 'extra' | scrimp config secret",
                 "tokens | scrimp: unknown command 'tokens' (did you mean 'token'?) | scrimp"
             })
     void aUsageErrorIsTwoLinesAndExitCodeTwo(String line, String message, String command) {
@@ -279,7 +279,7 @@ class CommandLineTest {
         assertThat(out.toString().lines().filter(line -> !line.contains("every user of this machine")))
                 .containsExactly(
                         file + ": ok",
-                        "note: generator have no effect, because this version does not use nginx;" + " remove them");
+                        "note: generator have no effect, because this version does not use nginx; remove them");
     }
 
     @Test

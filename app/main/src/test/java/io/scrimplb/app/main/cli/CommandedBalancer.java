@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.main.balancer.LoadBalancer;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

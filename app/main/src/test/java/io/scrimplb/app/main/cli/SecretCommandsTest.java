@@ -251,7 +251,7 @@ class SecretCommandsTest {
                 "--name a/b | the name must consist of 1 to 64 letters, digits and . _ -",
                 "--role viewer --name a --domains a.example.com | --domains does not apply to the role"
                         + " viewer; it is only for a backend or an announcer",
-                "--role viewer --name local | the name local is reserved for clients without a token of" + " their own",
+                "--role viewer --name local | the name local is reserved for clients without a token of their own",
                 "--role viewer --name a/b | the name must consist of 1 to 64 letters, digits and . _ @ + -",
             })
     void flagsThatDoNotFitTheRoleAreAUsageError(String flags, String message) {

@@ -4,12 +4,12 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.main.BuiltModules;
 import io.scrimplb.app.platform.metrics.AppMetrics;
 import io.scrimplb.app.platform.metrics.MetricSamples;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.GeneratedPage;
 import io.scrimplb.app.platform.process.MainSources;
-import io.scrimplb.app.main.BuiltModules;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.MembershipStats;

@@ -3,8 +3,8 @@ package io.scrimplb.app.platform.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import io.scrimplb.app.platform.config.file.SourceFile;
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.platform.config.file.SourceFile;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.nio.charset.StandardCharsets;
@@ -147,7 +147,7 @@ class BadInputTest {
                         "1:42 push-period: must be 1s to 1d, not 10ms"),
                 arguments(
                         "{\"load-balancer-config\": {\"balance\": \"rond-robin\"}}",
-                        "1:38 balance.policy: unknown policy \"rond-robin\" (did you mean" + " \"round-robin\"?)"),
+                        "1:38 balance.policy: unknown policy \"rond-robin\" (did you mean \"round-robin\"?)"),
                 arguments(
                         "{\"load-balancer-config\": {\"transport\": \"io-uring\"}}",
                         "1:40 transport: unknown transport \"io-uring\"; use one of auto, epoll, nio"),
@@ -156,7 +156,7 @@ class BadInputTest {
                         "1:54 limits.header-bytes: must be 1k to 256k, not 1g"),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"header-bytes\": \"many\"}}}",
-                        "1:54 limits.header-bytes: must be a size such as 64k, 10m or 1g, not" + " \"many\""),
+                        "1:54 limits.header-bytes: must be a size such as 64k, 10m or 1g, not \"many\""),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"connections\": 0}}}",
                         "1:53 limits.connections: must be a number from 1 to 10000000, not \"0\""),
@@ -169,7 +169,7 @@ class BadInputTest {
                         "1:51 allowed-listen-ports: is empty, so no application could be reached; list some ports, or remove the key"),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-domains\": [\"*\"]}}",
-                        "1:47 allowed-domains[0]: \"*\" is not a domain; leave the list empty to" + " allow any host"),
+                        "1:47 allowed-domains[0]: \"*\" is not a domain; leave the list empty to allow any host"),
                 arguments(
                         "{\"load-balancer-config\": {\"trusted-proxies\": [\"10.0.0.0/33\"]}}",
                         "1:47 trusted-proxies[0]: must be a network such as"
@@ -177,7 +177,7 @@ class BadInputTest {
                                 + " \"10.0.0.0/33\""),
                 arguments(
                         "{\"load-balancer-config\": {\"tls-chain-location\": \"/c.pem\"}}",
-                        "1:49 tls-chain-location: is set without tls-key-location; a certificate" + " needs both"),
+                        "1:49 tls-chain-location: is set without tls-key-location; a certificate needs both"),
                 arguments(
                         "{\"load-balancer-config\": {\"certificates\": {\"chain\": \"a\"}}}",
                         "1:43 certificates: expected a list of certificates [ … ], not an object"),
@@ -194,13 +194,13 @@ class BadInputTest {
                         "1:26: load-balancer-config: expected an object { … }, not a list"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-jitter\": \"1s\", \"jitter\": \"2s\"}}",
-                        "1:48 jitter: is an alias of another key that is also set; keep only" + " \"push-jitter\""),
+                        "1:48 jitter: is an alias of another key that is also set; keep only \"push-jitter\""),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"application-port\": 1}]}}",
                         "1:38 applications[0].name: is required"),
                 arguments(
                         app("\"protocol\": \"htp\""),
-                        "1:87 applications[0].protocol: unknown protocol \"htp\" (did you mean" + " \"http\"?)"),
+                        "1:87 applications[0].protocol: unknown protocol \"htp\" (did you mean \"http\"?)"),
                 arguments(
                         app("\"protocol\": \"tcp\""),
                         "1:87 applications[0].listen-port: is required with protocol tcp, because"

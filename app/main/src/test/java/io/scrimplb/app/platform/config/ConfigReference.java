@@ -1,14 +1,14 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.platform.process.GeneratedPage;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.app.platform.process.GeneratedPage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -4,10 +4,10 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.platform.process.GeneratedPage;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.app.platform.process.GeneratedPage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

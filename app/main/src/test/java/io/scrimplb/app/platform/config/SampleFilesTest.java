@@ -5,8 +5,6 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
-import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
@@ -16,6 +14,8 @@ import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

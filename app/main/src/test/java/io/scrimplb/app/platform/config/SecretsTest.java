@@ -5,11 +5,11 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

@@ -4,8 +4,8 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.GeneratedPage;
 import io.scrimplb.app.main.demo.Demo;
+import io.scrimplb.app.platform.process.GeneratedPage;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;

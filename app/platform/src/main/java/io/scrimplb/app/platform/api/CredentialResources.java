@@ -1,5 +1,7 @@
 package io.scrimplb.app.platform.api;
 
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
@@ -14,8 +16,6 @@ import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential;
-import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
@@ -46,7 +46,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
 
     /** In the host's network, the new member has the machine's name and address, and reaches all its containers. */
     private static final String DOCKER_RUN = "docker run -d --name scrimp --restart unless-stopped --stop-timeout 40"
-            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data" + " -e "
+            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data -e "
             + Installation.CONTAINER_VARIABLE + "=scrimp scrimp-lb ";
 
     private static final int WAIT_SECONDS = 10;
@@ -200,7 +200,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
         if (role == Role.LOAD_BALANCER
                 && Stream.of(body.domains(), body.ports(), body.addresses()).anyMatch(Optional::isPresent)) {
             throw new IllegalArgumentException(
-                    "domains, ports and addresses can be restricted only for a backend, not for a load" + " balancer");
+                    "domains, ports and addresses can be restricted only for a backend, not for a load balancer");
         }
         Duration ttl = TokenFlags.ttl(body.ttl().orElse(DEFAULT_TTL));
         Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);

@@ -1,9 +1,5 @@
 package io.scrimplb.app.platform.api;
 
-import io.scrimplb.app.platform.admin.Access;
-import io.scrimplb.app.platform.admin.AdminRequest;
-import io.scrimplb.app.platform.admin.Reply;
-import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.Key;
@@ -12,6 +8,10 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.platform.api;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.load.Reload;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.List;

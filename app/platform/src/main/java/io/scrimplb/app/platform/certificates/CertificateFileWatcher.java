@@ -176,8 +176,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
                     Optional.ofNullable(inUse),
                     problem == null
                             ? Optional.empty()
-                            : Optional.of(
-                                    PlatformProblem.CERTIFICATE_FILE_INVALID.about(file.name(), arg("error", problem))));
+                            : Optional.of(PlatformProblem.CERTIFICATE_FILE_INVALID.about(
+                                    file.name(), arg("error", problem))));
         }
     }
 }

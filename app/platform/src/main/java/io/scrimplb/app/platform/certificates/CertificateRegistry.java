@@ -2,8 +2,8 @@ package io.scrimplb.app.platform.certificates;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.security.cert.X509Certificate;

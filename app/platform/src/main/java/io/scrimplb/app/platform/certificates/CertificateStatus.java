@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.certificates;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +46,8 @@ public record CertificateStatus(
                             ? expiry.withCause(PlatformProblem.CERTIFICATE_FILE_OUTDATED.about(name))
                             : expiry);
         }
-        PlatformProblem effect = notAfter == null ? PlatformProblem.CERTIFICATE_MISSING : PlatformProblem.CERTIFICATE_NOT_REPLACED;
+        PlatformProblem effect =
+                notAfter == null ? PlatformProblem.CERTIFICATE_MISSING : PlatformProblem.CERTIFICATE_NOT_REPLACED;
         return Optional.of((expiry == null ? effect.about(name) : expiry).withCause(sourceProblem));
     }
 

@@ -1,9 +1,9 @@
 package io.scrimplb.app.platform.cli;
 
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.io.BufferedReader;
 import java.io.IOException;

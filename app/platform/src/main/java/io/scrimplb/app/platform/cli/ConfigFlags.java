@@ -1,9 +1,9 @@
 package io.scrimplb.app.platform.cli;
 
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.load.LoadRequest;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.List;

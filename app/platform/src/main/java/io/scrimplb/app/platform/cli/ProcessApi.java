@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.platform.cli;
 
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.admin.AdminSocket;
 import io.scrimplb.app.platform.config.AdminConfig;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;

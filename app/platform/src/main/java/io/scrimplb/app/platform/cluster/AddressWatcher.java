@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.cluster;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Membership;
 import java.net.InetAddress;
 import java.time.Duration;

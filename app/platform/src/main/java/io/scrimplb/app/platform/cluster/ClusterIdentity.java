@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.cluster;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.ApiTokenKey;
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.ScrimpConfig;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -2,8 +2,8 @@ package io.scrimplb.app.platform.cluster;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.membership.ClusterProblem;
 
 /**

@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.cluster;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import java.util.HashSet;
@@ -38,7 +38,8 @@ public final class RefusalReports {
 
         Problems.Change change = reports.computeIfAbsent(loadBalancer.id(), id -> new Problems())
                 .set(problems.stream()
-                        .map(line -> PlatformProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), arg("report", line)))
+                        .map(line ->
+                                PlatformProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), arg("report", line)))
                         .toList());
         if (!change.ended().isEmpty() && problems().isEmpty()) {
             log.info(

@@ -1,10 +1,10 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.AddedDirs;
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.platform.config.application.AddedDirs;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.membership.TunnelMode;
 import java.nio.file.Files;
 import java.nio.file.Path;

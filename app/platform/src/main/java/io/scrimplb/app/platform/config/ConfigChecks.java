@@ -1,14 +1,14 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.ConfigSection.Place;
-import io.scrimplb.app.platform.config.application.ApplicationChecks;
-import io.scrimplb.app.platform.config.application.LocalTargetSchema;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection.Place;
+import io.scrimplb.app.platform.config.application.ApplicationChecks;
+import io.scrimplb.app.platform.config.application.LocalTargetSchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.seed.address.PrivateAddresses;

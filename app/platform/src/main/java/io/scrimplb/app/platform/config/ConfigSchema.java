@@ -1,10 +1,10 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

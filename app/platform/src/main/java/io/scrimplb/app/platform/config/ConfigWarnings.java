@@ -1,5 +1,12 @@
 package io.scrimplb.app.platform.config;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.LoginMismatch;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.ApplicationWarnings;
@@ -9,13 +16,6 @@ import io.scrimplb.app.platform.config.settings.AuthSchema;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
-import io.scrimplb.app.model.application.LoginMismatch;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.JoinToken;
@@ -74,7 +74,7 @@ public final class ConfigWarnings {
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
             found.warnings.add(root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than "
                     + AdminConfig.MIN_TOKEN_CHARACTERS
-                    + " characters and can be guessed; use a random value, such as the output of 'scrimp" + " secret'");
+                    + " characters and can be guessed; use a random value, such as the output of 'scrimp secret'");
         }
         return found.warnings;
     }

@@ -1,9 +1,6 @@
 package io.scrimplb.app.platform.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
-import io.scrimplb.app.platform.config.settings.Setting;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
@@ -13,6 +10,9 @@ import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.settings.Setting;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;

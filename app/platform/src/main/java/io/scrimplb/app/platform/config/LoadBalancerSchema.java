@@ -1,12 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.ConfigSection.Place;
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
-import io.scrimplb.app.platform.config.application.LocalTargetSchema;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.ProxyNetworks;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.platform.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
@@ -16,6 +9,13 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection.Place;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.application.LocalTargetSchema;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ProxyNetworks;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.app.platform.config.settings.TimeoutSchema;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.settings.Setting;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Entry;
@@ -9,6 +7,8 @@ import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.Setting;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Role;
 import java.util.LinkedHashMap;
 import java.util.List;

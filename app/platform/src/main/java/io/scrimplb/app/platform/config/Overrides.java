@@ -1,7 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -10,6 +8,8 @@ import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.membership.trust.Invitation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,9 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
-import io.scrimplb.app.platform.config.application.LocalTargetSchema;
-import io.scrimplb.app.platform.config.application.SleepSchema;
-import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Installation;
@@ -15,6 +11,10 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.application.LocalTargetSchema;
+import io.scrimplb.app.platform.config.application.SleepSchema;
+import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Invitation;

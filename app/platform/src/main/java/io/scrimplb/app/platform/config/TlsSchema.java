@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -10,6 +9,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

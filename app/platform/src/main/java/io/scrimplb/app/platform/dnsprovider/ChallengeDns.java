@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.dnsprovider;
 
-import io.scrimplb.app.platform.dnsprovider.DnsLookups.Answer;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.dnsprovider.DnsLookups.Answer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.feature;
 
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.admin.AdminServer;
 import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSocket;
@@ -9,7 +10,6 @@ import io.scrimplb.app.platform.config.AdminConfig;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.StartException;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;

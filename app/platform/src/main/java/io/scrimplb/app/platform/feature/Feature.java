@@ -1,8 +1,8 @@
 package io.scrimplb.app.platform.feature;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.problem.Problem;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -1,12 +1,12 @@
 package io.scrimplb.app.platform.feature;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.Member;

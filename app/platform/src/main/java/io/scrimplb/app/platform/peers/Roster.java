@@ -2,13 +2,13 @@ package io.scrimplb.app.platform.peers;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.peers.RosterMessage.Entry;
 import io.scrimplb.app.platform.peers.RosterMessage.State;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import java.time.Duration;

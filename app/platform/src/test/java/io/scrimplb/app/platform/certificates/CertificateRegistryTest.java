@@ -2,8 +2,8 @@ package io.scrimplb.app.platform.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.time.Clock;

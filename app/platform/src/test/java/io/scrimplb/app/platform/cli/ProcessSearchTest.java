@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.Reply;
@@ -14,7 +15,6 @@ import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.AdminAddress;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;

@@ -3,9 +3,9 @@ package io.scrimplb.app.platform.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.config.application.AnnouncementRequest;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,15 +3,15 @@ package io.scrimplb.app.platform.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;

@@ -3,12 +3,12 @@ package io.scrimplb.app.platform.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.config.application.ApplicationLabels;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.config.application.ApplicationLabels;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.proxy.spec.AllowSpec;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.scrimplb.app.platform.config;
 
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,15 +2,15 @@ package io.scrimplb.app.platform.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig.ApplicationOverride;
-import io.scrimplb.app.model.application.EndpointOverride;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.platform.config;
 
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SettingsLayer;
@@ -10,6 +8,8 @@ import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;
 import java.util.List;

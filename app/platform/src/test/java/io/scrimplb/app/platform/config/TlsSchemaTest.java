@@ -2,12 +2,12 @@ package io.scrimplb.app.platform.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
-import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.membership.Claims;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package io.scrimplb.app.platform.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.config.application.AnnouncementRequest;
-import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.config.application.TestFlags;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.config.application.AnnouncementRequest;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.TestFlags;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -7,9 +7,9 @@ import static io.scrimplb.app.platform.feature.FeatureGroup.OTHERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.TestProblems;
-import io.scrimplb.app.model.problem.Problem;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

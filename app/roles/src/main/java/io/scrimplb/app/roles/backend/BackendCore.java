@@ -1,5 +1,7 @@
 package io.scrimplb.app.roles.backend;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.ApiTokens;
 import io.scrimplb.app.platform.api.ReloadResource;
@@ -17,8 +19,6 @@ import io.scrimplb.app.platform.feature.Features;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.status.Status;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.roles.backend;
 
-import io.scrimplb.app.platform.cluster.ClusterProblems;
-import io.scrimplb.app.platform.cluster.RefusalReports;
-import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.cluster.ClusterProblems;
+import io.scrimplb.app.platform.cluster.RefusalReports;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;

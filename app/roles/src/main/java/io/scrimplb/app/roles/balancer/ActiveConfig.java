@@ -2,6 +2,9 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TlsConfig;
@@ -17,9 +20,6 @@ import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentKey;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.admin.AdminServer;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.api.ConfigResources;
@@ -35,8 +37,6 @@ import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.CredentialProblems;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
-import io.scrimplb.app.model.problem.ProblemCode;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.PlacementAnswers;

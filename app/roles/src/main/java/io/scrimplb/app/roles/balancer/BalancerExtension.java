@@ -1,8 +1,8 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.store.Configuration;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;

@@ -2,6 +2,7 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.ClusterSetup;
@@ -16,7 +17,6 @@ import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.app.routing.status.SeedStatus;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
-import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.backend.BackendCore;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;

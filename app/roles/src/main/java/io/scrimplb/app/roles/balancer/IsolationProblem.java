@@ -1,7 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.platform.cluster.ClusterProblems;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.cluster.ClusterProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.ClusterProblem;
 import java.time.Clock;

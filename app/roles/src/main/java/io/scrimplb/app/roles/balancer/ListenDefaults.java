@@ -2,6 +2,7 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TlsConfig;
@@ -12,7 +13,6 @@ import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.proxy.ProxyOptions;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Version;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.ClusterView;

@@ -3,6 +3,7 @@ package io.scrimplb.app.roles.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.config.ConfigSchema;
@@ -12,7 +13,6 @@ import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.local.LocalApplications;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.routing.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.EndpointOverride;
-import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.platform.config.file.TimeLimitedReader;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.app.platform.config.file.TimeLimitedReader;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.status.Status;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.api;
 
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;

@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.condition;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.state.SavedState;
-import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.BackendCondition;

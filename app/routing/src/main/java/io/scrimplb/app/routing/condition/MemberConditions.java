@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.condition;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.handover.Successor;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;

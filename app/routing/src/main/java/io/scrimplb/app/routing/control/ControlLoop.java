@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.control;
 
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.feature.AnnouncementEvents;
-import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.planner.Source;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;

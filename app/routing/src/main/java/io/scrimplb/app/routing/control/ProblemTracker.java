@@ -2,11 +2,11 @@ package io.scrimplb.app.routing.control;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.cluster.ClusterProblems;
 import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.proxy.spec.SpecProblem;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.platform.process.Difference;
-import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Difference;
+import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.routing.lease;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.lease;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.MapStorage;
@@ -14,7 +15,6 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.io.Json;

@@ -3,9 +3,9 @@ package io.scrimplb.app.routing.local;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.netty.channel.Channel;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.platform.feature.Feature;
-import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.local;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

@@ -4,9 +4,9 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ConnectTimeoutException;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.UnixSockets;

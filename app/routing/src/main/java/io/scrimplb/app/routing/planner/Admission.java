@@ -2,8 +2,6 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.certificates.PemException;
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -12,6 +10,8 @@ import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.platform.certificates.PemException;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.ClientListSpec;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;

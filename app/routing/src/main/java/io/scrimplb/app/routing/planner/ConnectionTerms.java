@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.platform.certificates.CertificateChains;
-import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;

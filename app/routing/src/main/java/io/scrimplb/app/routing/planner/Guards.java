@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.proxy.spec.AccessSpec;

@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.AdminState;

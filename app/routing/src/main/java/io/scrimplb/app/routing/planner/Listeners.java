@@ -2,14 +2,14 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.certificates.TlsMaterial;
-import io.scrimplb.app.platform.config.RoutingHints;
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.ClosedFilter;
 import io.scrimplb.proxy.filter.SharedServer;

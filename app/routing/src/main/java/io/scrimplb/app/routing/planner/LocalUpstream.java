@@ -2,11 +2,11 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;

@@ -2,11 +2,11 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;

@@ -2,8 +2,6 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
@@ -12,6 +10,8 @@ import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.TunnelMode;

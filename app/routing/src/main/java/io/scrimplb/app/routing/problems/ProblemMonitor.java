@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.problems;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.process.PortWatch;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;

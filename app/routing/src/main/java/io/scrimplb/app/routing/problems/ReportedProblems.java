@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.problems;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.feature.AnnouncementEvents;
-import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.MemberStatus;

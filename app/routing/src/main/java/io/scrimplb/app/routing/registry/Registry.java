@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.platform.certificates.TlsMaterial;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
@@ -9,6 +7,8 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.planner.FileDefaults;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.status;
 
-import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.status;
 
-import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;

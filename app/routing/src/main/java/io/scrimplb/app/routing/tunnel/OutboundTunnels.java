@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.tunnel;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.AdminServer;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;

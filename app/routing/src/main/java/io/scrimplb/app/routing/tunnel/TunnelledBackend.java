@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Member;

@@ -2,12 +2,12 @@ package io.scrimplb.app.routing.tunnel;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
 import io.scrimplb.io.UntrustedText;

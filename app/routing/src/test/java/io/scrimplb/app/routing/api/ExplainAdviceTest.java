@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.Status;

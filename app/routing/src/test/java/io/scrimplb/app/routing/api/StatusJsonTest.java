@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.process.TestProblems;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

@@ -4,9 +4,9 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,11 +2,11 @@ package io.scrimplb.app.routing.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.TableSimulation;
 import io.scrimplb.app.platform.process.state.ClusterMark;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.peers.Peers;
@@ -15,7 +16,6 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.planner.ClaimPolicy;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;

@@ -9,10 +9,10 @@ import static io.scrimplb.app.routing.registry.Definitions.stopped;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.Registry;

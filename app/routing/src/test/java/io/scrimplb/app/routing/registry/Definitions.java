@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;

@@ -5,12 +5,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.RegistryPolicy;

@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import java.util.List;
 import java.util.stream.Collectors;

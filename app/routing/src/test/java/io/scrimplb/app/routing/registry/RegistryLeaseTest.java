@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;

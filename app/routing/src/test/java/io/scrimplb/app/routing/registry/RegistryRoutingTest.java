@@ -6,12 +6,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;

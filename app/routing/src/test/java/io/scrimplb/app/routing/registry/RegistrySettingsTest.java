@@ -3,15 +3,15 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationOptions;
-import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Role;

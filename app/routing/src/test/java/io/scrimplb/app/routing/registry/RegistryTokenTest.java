@@ -5,8 +5,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Claims;

@@ -4,12 +4,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;

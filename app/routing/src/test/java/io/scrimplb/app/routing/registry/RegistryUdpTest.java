@@ -6,11 +6,11 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;

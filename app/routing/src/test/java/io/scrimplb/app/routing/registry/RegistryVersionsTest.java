@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.rollout.RolloutAction;

@@ -2,16 +2,16 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.Guard;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.rollout;
 
-import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,10 +3,10 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.access.abuse;
 
 import io.scrimplb.app.access.config.AutoBanConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.balance.SplitMix;
 import io.scrimplb.proxy.filter.TokenBuckets;

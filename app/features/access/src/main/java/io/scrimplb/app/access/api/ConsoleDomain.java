@@ -1,15 +1,15 @@
 package io.scrimplb.app.access.api;
 
 import io.scrimplb.app.access.config.ConsoleConfig;
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.platform.admin.AdminResponder;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.ApiTokens;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
-import io.scrimplb.app.model.application.AuthGuardSpec;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;

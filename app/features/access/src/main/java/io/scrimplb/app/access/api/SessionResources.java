@@ -2,6 +2,7 @@ package io.scrimplb.app.access.api;
 
 import io.scrimplb.app.access.auth.Passwords;
 import io.scrimplb.app.access.config.ConsoleConfig;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
@@ -14,7 +15,6 @@ import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.oidc.Logouts;
-import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;

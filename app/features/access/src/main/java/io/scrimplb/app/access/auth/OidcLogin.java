@@ -163,7 +163,7 @@ final class OidcLogin implements Login {
         if (attempt == null) {
             return LoginPages.failed(
                     "The login took too long or was started in another browser. If this keeps happening, check that"
-                            + " your browser accepts" + " cookies.",
+                            + " your browser accepts cookies.",
                     "/");
         }
         if (response.containsKey("error")

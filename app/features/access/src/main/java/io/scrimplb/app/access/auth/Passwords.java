@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;

@@ -31,7 +31,7 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_WITHOUT_KEY(error(
             "login",
             "The login {name} does not work",
-            "Session cookies must be encrypted with a secret, but none is available, so clients get" + " 503.",
+            "Session cookies must be encrypted with a secret, but none is available, so clients get 503.",
             "Give the cluster a secret, or set a client-secret of at least {length} characters.")),
     LOGIN_APPLICATION_MISSING(error(
             "login",

@@ -2,13 +2,13 @@ package io.scrimplb.app.access.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandSpecs;
 import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
-import io.scrimplb.app.model.problem.Installation;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.settings.ProxyNetworks;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.settings.ProxyNetworks;
 import java.time.Duration;
 
 /** The keys of {@code auto-ban}. */

@@ -1,10 +1,10 @@
 package io.scrimplb.app.access.config;
 
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
 import io.scrimplb.app.platform.store.credentials.ConsoleSessions.User;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.settings.AuthSchema;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -13,6 +11,8 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.settings.AuthSchema;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,9 +1,5 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.RoutingHints;
-import io.scrimplb.app.platform.config.file.PemTypes;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -15,6 +11,10 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +111,7 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",
             PemTypes.AUTHORITIES,
-            "PEM file with the CA that signed the provider's certificate. Default: the CAs that Java" + " trusts.");
+            "PEM file with the CA that signed the provider's certificate. Default: the CAs that Java trusts.");
 
     private static final Key<List<String>> SCOPES = Key.of(
             "scopes",

@@ -3,14 +3,14 @@ package io.scrimplb.app.access.lists;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.platform.config.file.TimeLimitedReader;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.app.model.application.PathText;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.AllowFilter;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.lists;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.file.FileStamp;
-import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;

@@ -6,11 +6,11 @@ import static io.scrimplb.app.access.auth.AuthSite.basic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
-import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.proxy.filter.ClientRates;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;

@@ -1,12 +1,5 @@
 package io.scrimplb.app.acme.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.ConfigWarnings;
-import io.scrimplb.app.platform.config.Overrides;
-import io.scrimplb.app.platform.config.TlsSchema;
-import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
@@ -20,6 +13,13 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.ConfigWarnings;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TlsSchema;
+import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Base64;

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.local;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.certificates.CertificateEntry;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
@@ -11,7 +12,6 @@ import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -12,7 +13,6 @@ import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.ProxySpec;

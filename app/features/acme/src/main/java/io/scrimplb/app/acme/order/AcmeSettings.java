@@ -1,12 +1,12 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.seed.address.PrivateAddresses;

@@ -2,12 +2,12 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.CertificateEntry;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import java.net.InetAddress;

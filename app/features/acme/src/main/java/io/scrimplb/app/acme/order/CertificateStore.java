@@ -2,8 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

@@ -2,8 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.wildcard;
 
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
@@ -9,8 +11,6 @@ import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
-import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.Loading;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.net.URI;
 import java.nio.file.Files;

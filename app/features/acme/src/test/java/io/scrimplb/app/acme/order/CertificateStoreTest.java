@@ -2,8 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.php;
 
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.StatusPage;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;

@@ -2,12 +2,12 @@ package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.net.URI;

@@ -2,11 +2,11 @@ package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.files.php.PhpWorkers;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

@@ -2,9 +2,9 @@ package io.scrimplb.app.files.disk;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.process.disk.StubCall;
 import io.scrimplb.app.files.disk.TemporaryFiles.Purpose;
 import io.scrimplb.app.files.disk.TemporaryFiles.TemporaryFile;
+import io.scrimplb.app.platform.process.disk.StubCall;
 import io.scrimplb.proxy.exchange.LoopCall;
 import java.io.IOException;
 import java.nio.file.Path;

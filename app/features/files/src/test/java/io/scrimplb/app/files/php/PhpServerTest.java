@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.proxy.ProxyOptions;

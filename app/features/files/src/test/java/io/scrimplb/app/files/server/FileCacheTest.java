@@ -3,11 +3,11 @@ package io.scrimplb.app.files.server;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

@@ -2,8 +2,8 @@ package io.scrimplb.app.files.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.disk.StubCall;
 import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.platform.process.disk.StubCall;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,11 +4,11 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,13 +8,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.testing.CapturedLog;
 import java.io.EOFException;
 import java.io.IOException;

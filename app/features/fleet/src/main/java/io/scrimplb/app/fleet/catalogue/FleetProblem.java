@@ -55,7 +55,7 @@ public enum FleetProblem implements ProblemCode {
     VIRTUAL_IP_NOT_TAKEN(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} cannot be assigned here ({error}), so another load balancer has" + " to take it.",
+            "The virtual IP {address} cannot be assigned here ({error}), so another load balancer has to take it.",
             "")),
     PARENT_NOT_FOUND(warning(
             "parents",
@@ -94,7 +94,7 @@ public enum FleetProblem implements ProblemCode {
             "{machine} is polling the database",
             "Notifications from the database do not arrive, so this load balancer polls for changes"
                     + " every {seconds} s.",
-            "Check whether a firewall or a connection pool in front of the database drops the" + " notifications.")),
+            "Check whether a firewall or a connection pool in front of the database drops the notifications.")),
     DATABASE_DOWN(warning(
             "shared configuration",
             "{machine} cannot use the database",
@@ -149,7 +149,7 @@ public enum FleetProblem implements ProblemCode {
     ORCHESTRATOR_PRIMARY_AMBIGUOUS(warning(
             "orchestrator.primary",
             "There are several primary orchestrators",
-            "{members} each claim to be the primary. Only one of them is allowed to add and remove" + " machines.",
+            "{members} each claim to be the primary. Only one of them is allowed to add and remove machines.",
             "Give each host a unique name, and configure the same primary on all orchestrators.")),
     LEDGER_MISSING(warning(
             "orchestrator",
@@ -194,7 +194,7 @@ public enum FleetProblem implements ProblemCode {
     SCALING_GROUP_ABANDONED(warning(
             "orchestrator",
             "{group} still has a machine",
-            "The group is no longer scaled, so {host} will not be removed automatically and may still" + " cost money.",
+            "The group is no longer scaled, so {host} will not be removed automatically and may still cost money.",
             "Remove the machine at its provider, or configure the group again."));
 
     private final Definition definition;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.cli;
 
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -7,8 +9,6 @@ import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.fleet.config.OrchestratorConfig;
-import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.membership.Role;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,5 +1,9 @@
 package io.scrimplb.app.fleet.cli;
 
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.Migrations;
+import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -9,10 +13,6 @@ import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.fleet.database.Database;
-import io.scrimplb.app.fleet.database.Migrations;
-import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
 import io.scrimplb.app.roles.balancer.ActiveConfig;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class StoreCommand {
         StoreCommand migrate = new StoreCommand(
                 context,
                 "migrate",
-                "Creates or upgrades the PostgreSQL tables, and grants the store's user the required" + " privileges.",
+                "Creates or upgrades the PostgreSQL tables, and grants the store's user the required privileges.",
                 "scrimp config store migrate --owner scrimp_owner");
         StoreCommand move = new StoreCommand(
                 context,

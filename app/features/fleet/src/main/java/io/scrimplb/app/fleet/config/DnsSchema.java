@@ -1,9 +1,5 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.Overrides;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -18,6 +14,10 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,7 +73,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<List<String>> NAMES = Key.of(
             "names",
             new ListType<>("domains", NetworkTypes.DOMAIN),
-            "Additional names in the zone that also resolve to the load balancers, such as" + " *.lb.example.com.");
+            "Additional names in the zone that also resolve to the load balancers, such as *.lb.example.com.");
     static final Key<String> SERVER_NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Host name of the name server.")
             .mandatory();
     static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(

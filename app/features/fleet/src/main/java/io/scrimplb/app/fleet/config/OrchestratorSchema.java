@@ -1,7 +1,5 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.ProviderType;
@@ -17,6 +15,8 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,12 @@
 package io.scrimplb.app.fleet.config;
 
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.ConfigChecks;
 import io.scrimplb.app.platform.config.ConfigSection;
@@ -8,13 +15,6 @@ import io.scrimplb.app.platform.config.ProviderSchema;
 import io.scrimplb.app.platform.config.ScrimpSchema;
 import io.scrimplb.app.platform.config.SecretChecks;
 import io.scrimplb.app.platform.config.SeedSourceConfig;
-import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.NetworkTypes;
-import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.app.model.schema.ValueType.ListType;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;
@@ -43,7 +43,7 @@ public final class ParentsSchema implements ConfigSection {
                     "cluster-secret",
                     SecretChecks.SECRET,
                     "Secret of the parents' cluster, as an alternative to 'join-token'. The secret grants"
-                            + " full access to that" + " cluster.")
+                            + " full access to that cluster.")
             .masked();
     static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.")
             .defaultsTo("scrimp");
@@ -82,7 +82,7 @@ public final class ParentsSchema implements ConfigSection {
             ScalarTypes.choice("mode", TunnelMode.class),
             "Whether this load balancer opens an encrypted tunnel to receive requests from the"
                     + " parents. Works like a backend's 'tunnel' setting. Requires join-token or cluster-secret."
-                    + " Default:" + " 'auto' with a join-token, otherwise 'off'.");
+                    + " Default: 'auto' with a join-token, otherwise 'off'.");
 
     static final Key<Values> PARENTS = Key.of(
             "parents",

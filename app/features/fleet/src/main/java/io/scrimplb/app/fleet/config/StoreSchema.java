@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
 import java.time.Duration;
 import java.util.Locale;
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -10,6 +9,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.dns;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;

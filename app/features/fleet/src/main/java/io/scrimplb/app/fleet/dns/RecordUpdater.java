@@ -2,15 +2,15 @@ package io.scrimplb.app.fleet.dns;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.dnsprovider.CommandStore;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.ProviderStore;
 import io.scrimplb.app.platform.dnsprovider.RecordStore;
 import io.scrimplb.app.platform.dnsprovider.RecordStore.RecordSet;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.fleet.config.DnsConfig;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;

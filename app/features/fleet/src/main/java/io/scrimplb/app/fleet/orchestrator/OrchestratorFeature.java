@@ -1,5 +1,12 @@
 package io.scrimplb.app.fleet.orchestrator;
 
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorDelegate;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorTopics;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
@@ -11,13 +18,6 @@ import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.fleet.config.DnsConfig;
-import io.scrimplb.app.fleet.config.OrchestratorConfig;
-import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
-import io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator;
-import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorDelegate;
-import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
-import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorTopics;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

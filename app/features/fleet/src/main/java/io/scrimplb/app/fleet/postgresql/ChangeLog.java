@@ -1,13 +1,13 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
 import io.scrimplb.app.platform.store.Revision;
-import io.scrimplb.app.fleet.database.Database;
-import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.io.UntrustedText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

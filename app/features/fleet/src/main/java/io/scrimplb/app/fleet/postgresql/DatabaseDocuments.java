@@ -1,13 +1,13 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.ReconnectingConnection;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.StoreException.Kind;
-import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.fleet.database.Database;
-import io.scrimplb.app.fleet.database.ReconnectingConnection;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -3,13 +3,13 @@ package io.scrimplb.app.fleet.postgresql;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.Difference;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import java.io.BufferedReader;

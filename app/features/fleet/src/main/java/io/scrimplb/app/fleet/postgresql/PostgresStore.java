@@ -2,6 +2,10 @@ package io.scrimplb.app.fleet.postgresql;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
@@ -24,10 +28,6 @@ import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.StoreStatus;
 import io.scrimplb.app.platform.store.StoreStatus.Delivery;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.fleet.database.Database;
-import io.scrimplb.app.model.problem.Problem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

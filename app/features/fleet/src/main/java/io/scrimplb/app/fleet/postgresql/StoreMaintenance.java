@@ -1,12 +1,12 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.fleet.database.Database;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -2,6 +2,12 @@ package io.scrimplb.app.fleet.tree;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.fleet.config.ParentsConfig;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.cluster.AddressWatcher;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
@@ -18,12 +24,6 @@ import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.fleet.config.ParentsConfig;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.planner.ExportedUpstream;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.vip;
 
-import io.scrimplb.app.platform.process.program.Program;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.platform.process.program.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

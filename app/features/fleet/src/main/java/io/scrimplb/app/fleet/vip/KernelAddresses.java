@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.vip;
 
-import io.scrimplb.app.platform.process.program.Program;
 import io.scrimplb.app.fleet.config.VirtualIpConfig.Address;
+import io.scrimplb.app.platform.process.program.Program;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.address.HostAddresses;
 import java.io.BufferedReader;

@@ -2,6 +2,9 @@ package io.scrimplb.app.fleet.vip;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
@@ -12,9 +15,6 @@ import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.fleet.catalogue.FleetProblem;
-import io.scrimplb.app.fleet.config.VirtualIpConfig;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;

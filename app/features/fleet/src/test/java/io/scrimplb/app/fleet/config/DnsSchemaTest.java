@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Loading;
-import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.StringJoiner;

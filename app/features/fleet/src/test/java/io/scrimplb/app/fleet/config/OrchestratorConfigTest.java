@@ -3,14 +3,14 @@ package io.scrimplb.app.fleet.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.fleet.FleetModule;
-import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;

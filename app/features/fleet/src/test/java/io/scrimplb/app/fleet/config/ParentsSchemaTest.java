@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

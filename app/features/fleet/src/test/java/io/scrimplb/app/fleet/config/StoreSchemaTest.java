@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.fleet.FleetModule;
-import io.scrimplb.app.model.schema.ConfigException;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

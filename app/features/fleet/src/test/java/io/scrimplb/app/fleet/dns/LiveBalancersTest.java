@@ -5,9 +5,9 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.dns.DnsHeartbeat.Duty;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

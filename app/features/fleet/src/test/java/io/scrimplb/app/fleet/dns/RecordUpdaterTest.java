@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.ProviderStore;
 import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
-import io.scrimplb.app.fleet.config.DnsConfig;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;

@@ -2,13 +2,13 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;

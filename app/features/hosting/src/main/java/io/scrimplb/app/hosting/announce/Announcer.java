@@ -2,13 +2,13 @@ package io.scrimplb.app.hosting.announce;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.feature.Feature;
-import io.scrimplb.app.platform.feature.FeatureContext;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;

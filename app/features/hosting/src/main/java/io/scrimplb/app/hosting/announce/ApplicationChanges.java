@@ -3,11 +3,6 @@ package io.scrimplb.app.hosting.announce;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.deploy.Deploys;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
-import io.scrimplb.app.platform.config.application.ApplicationFile;
-import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.process.ContainerBridges;
-import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -19,6 +14,11 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
@@ -349,7 +349,7 @@ public final class ApplicationChanges implements MembershipEvents {
                                 !application.protocol().usesTcp())
                         .isEmpty()) {
             throw new RefusedException("nothing listens on port " + port
-                    + " inside the container of Scrimp LB. For a port of the host, write" + " host.docker.internal:"
+                    + " inside the container of Scrimp LB. For a port of the host, write host.docker.internal:"
                     + port + ", and for another container, NAME:" + port);
         }
     }

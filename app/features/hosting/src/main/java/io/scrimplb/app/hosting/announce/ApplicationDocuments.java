@@ -2,6 +2,8 @@ package io.scrimplb.app.hosting.announce;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
@@ -12,8 +14,6 @@ import io.scrimplb.app.platform.store.Edit;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import java.util.List;

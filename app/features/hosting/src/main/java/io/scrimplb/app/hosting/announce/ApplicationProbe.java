@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.announce;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.transport.Prober;
 import java.net.InetSocketAddress;

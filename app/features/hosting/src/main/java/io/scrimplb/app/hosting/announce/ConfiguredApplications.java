@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.announce;
 
-import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -3,13 +3,13 @@ package io.scrimplb.app.hosting.announce;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.application.ApplicationDirectoryWatcher;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.hosting.announce;
 
-import io.scrimplb.app.platform.feature.Feature;
-import io.scrimplb.app.platform.feature.FeatureContext;
-import io.scrimplb.app.platform.process.PortWatch;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.PortWatch;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications;

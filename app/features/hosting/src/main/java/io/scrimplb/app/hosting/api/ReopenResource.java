@@ -1,12 +1,12 @@
 package io.scrimplb.app.hosting.api;
 
 import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.model.problem.QuotedText;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

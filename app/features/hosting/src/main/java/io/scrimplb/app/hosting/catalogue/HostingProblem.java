@@ -83,7 +83,7 @@ public enum HostingProblem implements ProblemCode {
             "{machine} cannot reach its container engine",
             "The engine at {socket} refuses access ({error}). Until access is granted, Scrimp LB"
                     + " keeps using its last list of containers and does not notice when one starts or stops.",
-            "Add the user {user} to the group of that socket, and restart" + " Scrimp LB.")),
+            "Add the user {user} to the group of that socket, and restart Scrimp LB.")),
     CONTAINER_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} cannot be inspected",

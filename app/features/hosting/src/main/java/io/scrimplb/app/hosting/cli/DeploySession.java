@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.deploy.DeployStatus;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.AdminClient.Reply;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.Terminal;
 import io.scrimplb.app.platform.cli.TextTable;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;

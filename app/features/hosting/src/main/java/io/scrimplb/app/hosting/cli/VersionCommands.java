@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.api.DeployResources;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.platform.api.Decision;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -10,7 +11,6 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.io.Json;

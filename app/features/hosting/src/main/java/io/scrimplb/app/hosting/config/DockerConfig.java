@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.config;
 
-import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.platform.config.ScrimpConfig;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Locale;

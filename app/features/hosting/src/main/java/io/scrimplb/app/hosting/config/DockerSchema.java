@@ -1,10 +1,6 @@
 package io.scrimplb.app.hosting.config;
 
 import io.scrimplb.app.hosting.config.DockerConfig.Labels;
-import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.Overrides;
-import io.scrimplb.app.platform.config.application.ApplicationLabels;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -22,6 +18,10 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.application.ApplicationLabels;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.io.KebabCase;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -6,9 +6,6 @@ import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.hosting.containers.engine.Container;
-import io.scrimplb.app.platform.config.application.ApplicationLabels;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.SettingsLayer;
@@ -17,6 +14,9 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.config.application.ApplicationLabels;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -136,8 +136,8 @@ record ContainerLabels(
         String shownName = UntrustedText.printable(container.name());
         List<Problem> problems = new ArrayList<>();
         foreign.refusals()
-                .forEach(why -> problems.add(
-                        HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(arg("container", shownName), arg("reason", why))));
+                .forEach(why -> problems.add(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
+                        arg("container", shownName), arg("reason", why))));
         boolean fromTraefik = translated && !virtualHost;
         if (fromTraefik) {
             problems.addAll(0, traefikLabels.unmapped());

@@ -10,12 +10,12 @@ import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.containers.engine.Container.State;
 import io.scrimplb.app.hosting.containers.engine.Image;
-import io.scrimplb.app.platform.config.settings.ContainerDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.platform.config.settings.ContainerDefaults;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.AddressText;
 import java.time.Duration;
@@ -416,8 +416,8 @@ final class ContainerTable {
         String name = target.application();
         Entry entry = entryOf(target).orElse(null);
         if (entry == null) {
-            return Optional.of(
-                    HostingProblem.CONTAINER_MISSING.of(arg("container", target.container()), arg("application", name)));
+            return Optional.of(HostingProblem.CONTAINER_MISSING.of(
+                    arg("container", target.container()), arg("application", name)));
         }
         return stopped(name, List.of(entry), now).or(() -> trouble(entry, target, now));
     }
@@ -595,8 +595,9 @@ final class ContainerTable {
         boolean late = !now.isBefore(entry.since.plus(SILENT));
         List<NetworkPath> tried = entry.isUp() && !entry.networkPaths.containsKey(port) ? entry.tried.get(port) : null;
         if (tried == null && (state == State.UNHEALTHY || (state == State.STARTING && late))) {
-            HostingProblem code =
-                    state == State.UNHEALTHY ? HostingProblem.CONTAINER_UNHEALTHY : HostingProblem.CONTAINER_STILL_STARTING;
+            HostingProblem code = state == State.UNHEALTHY
+                    ? HostingProblem.CONTAINER_UNHEALTHY
+                    : HostingProblem.CONTAINER_STILL_STARTING;
             return Optional.of(code.of(arg("container", container), arg("application", name)));
         }
         if (tried != null && tried.isEmpty() && ownNetwork.isPresent()) {

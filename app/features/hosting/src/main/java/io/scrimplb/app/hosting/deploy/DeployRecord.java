@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.deploy;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.deploy;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.process.state.SavedState;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.hosting.deploy.SwitchDeploy.Kind;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.VersionState;

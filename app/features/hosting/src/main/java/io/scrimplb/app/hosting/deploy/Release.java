@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.deploy;
 
-import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

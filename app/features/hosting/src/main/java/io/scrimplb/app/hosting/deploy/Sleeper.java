@@ -177,7 +177,8 @@ final class Sleeper {
     Optional<Problem> problem(String application) {
         return startFailure
                 .map(error -> HostingProblem.WAKE_FAILED.about(application, arg("error", error)))
-                .or(() -> stopFailure.map(error -> HostingProblem.SLEEP_FAILED.about(application, arg("error", error))));
+                .or(() ->
+                        stopFailure.map(error -> HostingProblem.SLEEP_FAILED.about(application, arg("error", error))));
     }
 
     void step(long nowNanos) {

@@ -1,10 +1,10 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
-import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.membership.HoldMode;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
-import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
 import io.scrimplb.membership.ApplicationUsage.OfEndpoint;

@@ -3,8 +3,8 @@ package io.scrimplb.app.hosting.announce;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

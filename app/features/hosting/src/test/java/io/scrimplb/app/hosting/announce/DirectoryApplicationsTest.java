@@ -2,14 +2,14 @@ package io.scrimplb.app.hosting.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
-import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.config.application.TestFlags;
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.TestFlags;
+import io.scrimplb.app.platform.process.ManualWorker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

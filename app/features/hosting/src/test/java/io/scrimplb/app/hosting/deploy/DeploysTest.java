@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
 import io.scrimplb.app.hosting.deploy.Deploys.Signal;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.NamedEndpoint;
-import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.membership.ApplicationUsage.VersionState;
 import io.scrimplb.membership.HoldMode;
 import java.io.IOException;

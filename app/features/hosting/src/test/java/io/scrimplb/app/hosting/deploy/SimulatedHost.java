@@ -2,11 +2,11 @@ package io.scrimplb.app.hosting.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.SavedState;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;

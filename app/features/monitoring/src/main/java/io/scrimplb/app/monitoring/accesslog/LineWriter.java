@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.report.ProblemReport;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.status.Status;
 import java.util.Map;
 import java.util.Optional;

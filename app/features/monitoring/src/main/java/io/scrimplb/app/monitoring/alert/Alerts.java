@@ -2,18 +2,18 @@ package io.scrimplb.app.monitoring.alert;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.peers.Codec;
-import io.scrimplb.app.platform.peers.PeerView;
-import io.scrimplb.app.platform.peers.Peers;
-import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.monitoring.report.ProblemReport;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.io.BoundedHttpClient;

@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.alert;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IoErrorText;

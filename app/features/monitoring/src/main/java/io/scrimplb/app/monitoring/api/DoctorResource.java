@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.io.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

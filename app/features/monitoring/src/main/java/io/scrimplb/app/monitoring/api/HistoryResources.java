@@ -2,15 +2,15 @@ package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.admin.AdminRequest;
-import io.scrimplb.app.platform.admin.RequestRefusedException;
-import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HistoryQuery;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
 import java.time.Instant;
 import java.util.List;
 

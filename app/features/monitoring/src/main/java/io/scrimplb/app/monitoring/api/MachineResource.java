@@ -1,5 +1,8 @@
 package io.scrimplb.app.monitoring.api;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.platform.api.MachineEntry;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.AnnouncementEvents;
@@ -7,9 +10,6 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.MemberListing;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.monitoring.report.FleetView;
-import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

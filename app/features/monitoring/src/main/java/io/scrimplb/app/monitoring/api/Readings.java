@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.api;
 
+import io.scrimplb.app.monitoring.report.HistorySpan;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.monitoring.report.HistorySpan;
 import io.scrimplb.io.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

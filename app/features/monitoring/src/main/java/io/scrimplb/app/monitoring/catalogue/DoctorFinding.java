@@ -20,7 +20,7 @@ public enum DoctorFinding implements ProblemCode {
             "process",
             "Scrimp is not running",
             "No process answers at {addresses}, so only offline checks were run.",
-            "Start it with '{command}'. If it is already running, pass its address with" + " --admin-address.")),
+            "Start it with '{command}'. If it is already running, pass its address with --admin-address.")),
     CONFIGURATION_VALID(passed("configuration", "{file} is valid.")),
     CONFIGURATION_DEFAULT(passed("configuration", "There is no configuration file, so the defaults apply.")),
     CONFIGURATION_ERROR(error("configuration", "The configuration has an error", "{error}.", "")),
@@ -137,7 +137,7 @@ public enum DoctorFinding implements ProblemCode {
             "{application} can be reached without auth",
             "{other} forwards requests to the same endpoint without requiring authentication.",
             "Give both applications the same 'auth' filter. Alternatively, merge the applications and"
-                    + " exempt the public paths with an" + " 'unless' condition.")),
+                    + " exempt the public paths with an 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
@@ -188,11 +188,11 @@ public enum DoctorFinding implements ProblemCode {
             "limits",
             "The limit on open files is too low",
             "The limit on open files is {limit}, which is too low for {connections} connections.",
-            "Raise the limit ({advice}), or lower" + " limits.connections.")),
+            "Raise the limit ({advice}), or lower limits.connections.")),
     FILE_LIMIT_NEAR(error(
             "limits",
             "The process is running out of file descriptors",
-            "{open} of {limit} files are open. Once the limit is reached, new connections will be" + " refused.",
+            "{open} of {limit} files are open. Once the limit is reached, new connections will be refused.",
             "Raise the limit ({advice}).")),
     CONNECTION_LIMIT_NEAR(warning(
             "limits",

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -8,7 +9,6 @@ import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.TextTable;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import java.time.Instant;
 import java.time.LocalDate;

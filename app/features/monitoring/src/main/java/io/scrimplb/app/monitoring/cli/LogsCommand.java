@@ -1,5 +1,8 @@
 package io.scrimplb.app.monitoring.cli;
 
+import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -7,9 +10,6 @@ import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.FigureText;
 import io.scrimplb.app.platform.cli.ProcessApi;
-import io.scrimplb.app.model.schema.ConfigException;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
-import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;

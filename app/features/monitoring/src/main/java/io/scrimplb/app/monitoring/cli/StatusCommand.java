@@ -1,6 +1,8 @@
 package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandSpecs;
 import io.scrimplb.app.platform.cli.ConfigFlags;
@@ -8,8 +10,6 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.FigureText;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.TextTable;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.api.ClosedRouteResource;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -185,8 +185,8 @@ public record StatusCommand(CommandContext context) {
     private static List<String> offered(List<ApplicationEntry> applications) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
-                .forEach(application ->
-                        table.addRow(StatusSummary.nameAtBackend(application), Problem.listed(application.domains(), 1)));
+                .forEach(application -> table.addRow(
+                        StatusSummary.nameAtBackend(application), Problem.listed(application.domains(), 1)));
         return table.lines();
     }
 

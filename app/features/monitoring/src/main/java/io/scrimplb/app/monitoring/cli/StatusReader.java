@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;

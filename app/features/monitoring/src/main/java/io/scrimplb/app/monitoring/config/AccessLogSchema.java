@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.config;
 
-import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ConfigSection;
 import java.nio.file.Path;
 import java.util.Optional;
 

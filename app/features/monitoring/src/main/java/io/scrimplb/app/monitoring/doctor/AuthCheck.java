@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.PortOwner;
-import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.platform.process.PortOwner;
+import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;

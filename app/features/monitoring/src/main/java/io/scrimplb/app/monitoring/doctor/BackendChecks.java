@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;

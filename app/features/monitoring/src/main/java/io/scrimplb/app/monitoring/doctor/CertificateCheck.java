@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -75,6 +75,7 @@ final class CertificateCheck {
 
     private static boolean isValid(CertificateStatus certificate) {
         return certificate.notAfter() != null
-                && certificate.dateProblem().stream().allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
+                && certificate.dateProblem().stream()
+                        .allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
     }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;

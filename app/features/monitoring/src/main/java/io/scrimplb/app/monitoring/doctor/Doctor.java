@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IoErrorText;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.process.ContainerBridges;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.address.PrivateAddresses;

@@ -2,10 +2,6 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.config.LoadBalancerConfig;
-import io.scrimplb.app.platform.feature.FeatureContext;
-import io.scrimplb.app.platform.peers.PeerView;
-import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -15,6 +11,10 @@ import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;

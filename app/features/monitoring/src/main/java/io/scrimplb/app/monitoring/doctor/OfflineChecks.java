@@ -2,16 +2,16 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.PortOwner;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
-import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;

@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

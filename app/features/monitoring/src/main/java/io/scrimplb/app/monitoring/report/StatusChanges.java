@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

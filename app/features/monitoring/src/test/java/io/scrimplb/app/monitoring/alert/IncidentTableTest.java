@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;

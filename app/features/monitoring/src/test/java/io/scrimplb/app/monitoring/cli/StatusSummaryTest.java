@@ -3,12 +3,12 @@ package io.scrimplb.app.monitoring.cli;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.status.Status;

@@ -3,12 +3,12 @@ package io.scrimplb.app.monitoring.doctor;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;

@@ -5,11 +5,11 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.peers.SimulatedNetwork;
-import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
-import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.testing.TestClock;

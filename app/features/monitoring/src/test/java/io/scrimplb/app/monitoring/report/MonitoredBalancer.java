@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.monitoring.accesslog.RequestLogs;
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.accesslog.RequestLogs;
-import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;

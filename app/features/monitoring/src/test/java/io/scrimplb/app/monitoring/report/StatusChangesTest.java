@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.TestProblems;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

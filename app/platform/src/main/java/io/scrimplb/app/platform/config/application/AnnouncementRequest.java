@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.config.file.Substitution;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
@@ -18,6 +17,7 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.Substitution;
 import io.scrimplb.proxy.spec.Capacity;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;

@@ -1,5 +1,11 @@
 package io.scrimplb.app.platform.config.application;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.settings.ConditionSchema;
 import io.scrimplb.app.platform.config.settings.ErrorPageSchema;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
@@ -7,12 +13,6 @@ import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.RolloutSchema;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.TimeoutSchema;
-import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;

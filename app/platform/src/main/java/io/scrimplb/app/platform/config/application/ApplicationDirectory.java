@@ -1,10 +1,5 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.config.file.ContainedFile;
-import io.scrimplb.app.platform.config.file.FileStamp;
-import io.scrimplb.app.platform.config.file.PemTypes;
-import io.scrimplb.app.platform.config.file.SourceFile;
-import io.scrimplb.app.platform.config.file.Substitution;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
@@ -20,6 +15,11 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.ContainedFile;
+import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.file.SourceFile;
+import io.scrimplb.app.platform.config.file.Substitution;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.config.settings.EverydaySchema;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -21,6 +19,8 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;

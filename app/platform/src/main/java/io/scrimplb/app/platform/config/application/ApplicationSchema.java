@@ -1,10 +1,6 @@
 package io.scrimplb.app.platform.config.application;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.config.file.PemTypes;
-import io.scrimplb.app.platform.config.settings.RolloutSchema;
-import io.scrimplb.app.platform.config.settings.Setting;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
@@ -21,6 +17,10 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.settings.RolloutSchema;
+import io.scrimplb.app.platform.config.settings.Setting;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

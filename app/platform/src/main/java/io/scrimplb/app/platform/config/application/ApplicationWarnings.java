@@ -1,13 +1,13 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.config.settings.BalanceSchema;
-import io.scrimplb.app.platform.config.settings.EverydaySchema;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.BalanceSchema;
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;

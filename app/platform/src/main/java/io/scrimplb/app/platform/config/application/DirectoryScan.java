@@ -1,12 +1,12 @@
 package io.scrimplb.app.platform.config.application;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.FileReading;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Listing;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
 import io.scrimplb.app.platform.config.file.FileStamp;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.SettingProblem;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,8 +1,5 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.config.file.PemTypes;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -14,6 +11,9 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
@@ -54,7 +54,7 @@ public final class DocumentSchema {
         var written = NetworkTypes.HOST_PORT.parse(text);
         InetAddress address = IpLiteral.parse(written.host())
                 .orElseThrow(() -> new BadValueException(
-                        "must be an IP address and a port as shown in the status, such as 10.0.0.7:8081," + " not "
+                        "must be an IP address and a port as shown in the status, such as 10.0.0.7:8081, not "
                                 + QuotedText.quote(text)));
         return AddressText.of(new InetSocketAddress(address, written.port()));
     });

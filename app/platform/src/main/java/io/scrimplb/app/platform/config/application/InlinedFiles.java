@@ -1,12 +1,5 @@
 package io.scrimplb.app.platform.config.application;
 
-import io.scrimplb.app.platform.certificates.CertificateChains;
-import io.scrimplb.app.platform.certificates.Pem;
-import io.scrimplb.app.platform.certificates.PemException;
-import io.scrimplb.app.platform.config.file.ContainedFile;
-import io.scrimplb.app.platform.config.file.SourceFile;
-import io.scrimplb.app.platform.config.settings.AuthSchema;
-import io.scrimplb.app.platform.config.settings.ErrorPageSchema;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
@@ -18,6 +11,13 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.Pem;
+import io.scrimplb.app.platform.certificates.PemException;
+import io.scrimplb.app.platform.config.file.ContainedFile;
+import io.scrimplb.app.platform.config.file.SourceFile;
+import io.scrimplb.app.platform.config.settings.AuthSchema;
+import io.scrimplb.app.platform.config.settings.ErrorPageSchema;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;
 import java.nio.file.Files;

@@ -3,8 +3,6 @@ package io.scrimplb.app.platform.config.application;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.platform.config.settings.EverydaySchema;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
@@ -24,6 +22,8 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;

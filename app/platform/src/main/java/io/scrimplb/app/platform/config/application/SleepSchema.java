@@ -78,7 +78,7 @@ public final class SleepSchema {
             problems.add(
                     application,
                     UNIT,
-                    "has no effect without sleep-after; add a setting such as sleep-after: 15m, or remove" + " 'unit'");
+                    "has no effect without sleep-after; add a setting such as sleep-after: 15m, or remove 'unit'");
         }
     }
 

@@ -86,7 +86,7 @@ public final class ContainedFile {
             }
         }
         throw new RefusedException(
-                "is a symbolic link that does not point to a file in this directory; copy the file here" + " instead");
+                "is a symbolic link that does not point to a file in this directory; copy the file here instead");
     }
 
     /**

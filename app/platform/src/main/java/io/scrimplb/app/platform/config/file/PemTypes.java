@@ -1,12 +1,12 @@
 package io.scrimplb.app.platform.config.file;
 
-import io.scrimplb.app.platform.certificates.CertificateChains;
-import io.scrimplb.app.platform.certificates.Pem;
-import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.Pem;
+import io.scrimplb.app.platform.certificates.PemException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

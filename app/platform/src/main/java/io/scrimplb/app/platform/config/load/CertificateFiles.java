@@ -1,14 +1,14 @@
 package io.scrimplb.app.platform.config.load;
 
-import io.scrimplb.app.platform.certificates.CertificateFile;
-import io.scrimplb.app.platform.certificates.CertificateFileContent;
-import io.scrimplb.app.platform.certificates.CertificateFileException;
-import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.platform.certificates.CertificateFile;
+import io.scrimplb.app.platform.certificates.CertificateFileContent;
+import io.scrimplb.app.platform.certificates.CertificateFileException;
+import io.scrimplb.app.platform.config.TlsConfig;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

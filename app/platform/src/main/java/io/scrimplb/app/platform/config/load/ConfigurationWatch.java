@@ -2,13 +2,13 @@ package io.scrimplb.app.platform.config.load;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,5 @@
 package io.scrimplb.app.platform.config.load;
 
-import io.scrimplb.app.platform.config.ConfigSchema;
-import io.scrimplb.app.platform.config.LayerMerge;
-import io.scrimplb.app.platform.config.OriginalSections;
-import io.scrimplb.app.platform.config.file.SourceFile;
-import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -19,6 +14,11 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.LayerMerge;
+import io.scrimplb.app.platform.config.OriginalSections;
+import io.scrimplb.app.platform.config.file.SourceFile;
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.membership.Role;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

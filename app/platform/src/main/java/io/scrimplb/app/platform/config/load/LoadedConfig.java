@@ -1,12 +1,5 @@
 package io.scrimplb.app.platform.config.load;
 
-import io.scrimplb.app.platform.config.BackendConfig;
-import io.scrimplb.app.platform.config.ConfigSchema;
-import io.scrimplb.app.platform.config.ScrimpConfig;
-import io.scrimplb.app.platform.config.application.ApplicationDirectory;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
-import io.scrimplb.app.platform.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -14,6 +7,13 @@ import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.BackendConfig;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.application.ApplicationDirectory;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.TimeoutSchema;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

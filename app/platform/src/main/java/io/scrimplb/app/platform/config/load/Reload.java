@@ -1,12 +1,12 @@
 package io.scrimplb.app.platform.config.load;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.config.ScrimpSchema;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.schema.ConfigException;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.HashMap;

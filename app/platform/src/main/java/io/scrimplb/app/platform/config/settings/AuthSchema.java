@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.config.settings;
 
-import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -15,6 +14,7 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import java.security.cert.X509Certificate;

@@ -26,7 +26,7 @@ final class CookieSchema {
     private static final Key<String> DOMAIN = Key.of(
             "domain",
             text("domain", "[A-Za-z0-9.-]+", "example.com"),
-            "Browsers send the cookie to this domain and its subdomains. Default: only the" + " requested host.");
+            "Browsers send the cookie to this domain and its subdomains. Default: only the requested host.");
     private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
                     "same-site",
                     ScalarTypes.choice("value", CookieSpec.SameSite.class),
@@ -82,7 +82,7 @@ final class CookieSchema {
                         .isPresent();
         return needsSecure && !cookie.find(SECURE).orElse(true)
                 ? Optional.of("'secure' cannot be false here, because browsers discard an insecure cookie if"
-                        + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove" + " 'secure'")
+                        + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove 'secure'")
                 : Optional.empty();
     }
 }

@@ -1,8 +1,8 @@
 package io.scrimplb.app.platform.config.settings;
 
-import io.scrimplb.app.platform.config.settings.Setting.Trait;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.Setting.Trait;
 import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.FilterSpec;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.config.settings;
 
-import io.scrimplb.app.platform.config.settings.EverydayKey.Flag;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -13,6 +12,7 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.EverydayKey.Flag;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.LogFilter;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.config.settings;
 
-import io.scrimplb.app.platform.config.settings.Setting.Trait;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.SettingsLayer;
@@ -17,6 +16,7 @@ import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.settings.Setting.Trait;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.TemporaryRedirect;

@@ -2,11 +2,11 @@ package io.scrimplb.app.platform.process.state;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.process.state;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.platform.store.credentials;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.Enrollment;
 import io.scrimplb.app.platform.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential.Kind;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;

@@ -2,13 +2,13 @@ package io.scrimplb.app.platform.store.credentials;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.Enrollment;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.TrustPort;
 import java.time.Clock;
 import java.time.Duration;

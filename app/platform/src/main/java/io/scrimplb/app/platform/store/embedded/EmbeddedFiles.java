@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store.embedded;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.Worker;
@@ -12,7 +13,6 @@ import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.util.ArrayList;

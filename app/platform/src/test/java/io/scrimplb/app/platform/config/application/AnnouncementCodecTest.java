@@ -2,8 +2,6 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -12,6 +10,8 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.TestSettings;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;

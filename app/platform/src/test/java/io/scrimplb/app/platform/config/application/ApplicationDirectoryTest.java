@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ class ApplicationDirectoryTest {
                 .satisfiesExactly(
                         line -> assertThat(line).isEqualTo("a.scrimp.json:1:1 port: is required"),
                         line -> assertThat(line)
-                                .isEqualTo("a.scrimp.json:1:17 prt: unknown key (did you mean" + " \"port\"?)"),
+                                .isEqualTo("a.scrimp.json:1:17 prt: unknown key (did you mean \"port\"?)"),
                         line -> assertThat(line)
                                 .startsWith("b.scrimp.json:1:")
                                 .contains("not valid JSON: nothing closes the bracket at 1:1"));
@@ -179,7 +179,7 @@ class ApplicationDirectoryTest {
         Files.createSymbolicLink(directory.resolve("dir"), elsewhere);
         Files.createSymbolicLink(directory.resolve("c.scrimp.json"), Path.of("dir", "secret.json"));
         String reason =
-                "is a symbolic link that does not point to a file in this directory; copy the file here" + " instead";
+                "is a symbolic link that does not point to a file in this directory; copy the file here instead";
 
         assertThat(lines(read()))
                 .containsExactly("a.scrimp.json: " + reason, "b.scrimp.json: " + reason, "c.scrimp.json: " + reason);

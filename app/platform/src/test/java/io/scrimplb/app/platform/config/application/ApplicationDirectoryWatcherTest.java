@@ -4,11 +4,11 @@ import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package io.scrimplb.app.platform.config.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

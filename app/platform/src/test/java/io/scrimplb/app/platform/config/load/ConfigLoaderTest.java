@@ -2,6 +2,8 @@ package io.scrimplb.app.platform.config.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
@@ -10,8 +12,6 @@ import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.SeedSourceConfig;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.ProxyOptions.Transport;

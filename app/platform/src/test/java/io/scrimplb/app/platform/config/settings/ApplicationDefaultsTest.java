@@ -2,6 +2,12 @@ package io.scrimplb.app.platform.config.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.platform.config.LoadBalancerSchema;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.ScrimpConfig;
@@ -9,12 +15,6 @@ import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.application.ApplicationLabels;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.application.RolloutSettings;
-import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.LogFilter;

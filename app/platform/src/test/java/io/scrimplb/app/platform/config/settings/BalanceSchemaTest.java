@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.config.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.spec.BalancePolicy;

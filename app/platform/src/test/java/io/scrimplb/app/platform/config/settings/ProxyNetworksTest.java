@@ -3,12 +3,12 @@ package io.scrimplb.app.platform.config.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.application.ApplicationLabels;
-import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.proxy.spec.AllowSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;

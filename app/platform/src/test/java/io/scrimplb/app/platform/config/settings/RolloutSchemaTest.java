@@ -3,12 +3,12 @@ package io.scrimplb.app.platform.config.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.config.Loading;
-import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.platform.config.Loading;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.scrimplb.app.platform.process.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.platform.process.ManualWorker;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.Worker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.local.server;
 
-import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.process.LogLimiter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

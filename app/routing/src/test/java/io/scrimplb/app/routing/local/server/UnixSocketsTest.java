@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.local.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;

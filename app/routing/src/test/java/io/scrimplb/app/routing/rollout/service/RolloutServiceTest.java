@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.rollout.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.feature.FeatureGroup;
@@ -16,7 +17,6 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;

@@ -3,11 +3,11 @@ package io.scrimplb.app.routing.rollout.service;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;

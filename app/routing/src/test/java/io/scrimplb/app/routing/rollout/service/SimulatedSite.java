@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.rollout.service;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Replication;
@@ -7,9 +10,6 @@ import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.registry.Registry;

@@ -3,10 +3,10 @@ package io.scrimplb.app.access.auth.oidc;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.platform.process.Problems;
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.proxy.transport.MessageExcerpt;
 import io.scrimplb.proxy.transport.address.ClientAddresses;

@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.app.platform.certificates.PemException;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.ErrorCause;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

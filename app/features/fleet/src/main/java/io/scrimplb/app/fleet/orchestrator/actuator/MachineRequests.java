@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.actuator;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.orchestrator.actuator.Actuator.OrderRejectedException;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;

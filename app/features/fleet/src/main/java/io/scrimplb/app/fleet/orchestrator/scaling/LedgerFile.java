@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 

@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;

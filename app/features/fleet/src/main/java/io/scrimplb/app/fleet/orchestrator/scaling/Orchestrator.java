@@ -2,10 +2,6 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.config.ScrimpConfig;
-import io.scrimplb.app.platform.peers.PeerView;
-import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.StoreConfig;
@@ -13,6 +9,10 @@ import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Severity;
 import io.scrimplb.membership.ClusterView;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;

@@ -3,9 +3,9 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

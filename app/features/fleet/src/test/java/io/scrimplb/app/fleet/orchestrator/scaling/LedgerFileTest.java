@@ -3,10 +3,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
-import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;

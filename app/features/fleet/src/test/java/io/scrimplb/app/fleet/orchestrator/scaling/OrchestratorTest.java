@@ -2,6 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.ScrimpConfig;
@@ -9,8 +11,6 @@ import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
-import io.scrimplb.app.fleet.FleetModule;
-import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
@@ -76,7 +76,8 @@ class OrchestratorTest {
                     (orchestrators, workers) -> divisions.add(workers),
                     event -> {},
                     (machine, role, claims, ttl) -> Optional.empty());
-            OrchestratorDelegate delegate = new OrchestratorDelegate(context, proxy.traffic(), true, () -> false, () -> {});
+            OrchestratorDelegate delegate =
+                    new OrchestratorDelegate(context, proxy.traffic(), true, () -> false, () -> {});
             Orchestrator orchestrator = new Orchestrator(config, "lb1", context, delegate);
             try (orchestrator) {
                 orchestrator.start();

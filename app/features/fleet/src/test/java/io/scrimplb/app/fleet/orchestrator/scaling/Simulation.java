@@ -2,17 +2,17 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.platform.peers.PeerView;
-import io.scrimplb.app.platform.peers.Peers;
-import io.scrimplb.app.platform.peers.SimulatedNetwork;
-import io.scrimplb.app.platform.peers.Topic;
-import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.Topic;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
