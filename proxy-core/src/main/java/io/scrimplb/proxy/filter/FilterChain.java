@@ -380,7 +380,7 @@ public final class FilterChain {
         } else if (spec instanceof CompressSpec compress) {
             return new CompressFilter(compress);
         }
-        throw new IllegalArgumentException("no filter for " + spec);
+        throw new IllegalArgumentException(spec.getClass().getName() + " is not a RequestFilter");
     }
 
     /**

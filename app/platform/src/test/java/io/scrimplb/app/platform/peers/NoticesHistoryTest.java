@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class NoticesHistoryTest {
     @Test
     void aNewKindOfReplicatedStateTakesUnderSixtyLines() throws IOException {
-        assertThat(Files.readAllLines(Path.of("core/src/test/java/io/scrimplb/app/platform/peers/Notices.java")))
+        assertThat(Files.readAllLines(Path.of("platform/src/test/java/io/scrimplb/app/platform/peers/Notices.java")))
                 .hasSizeLessThan(60);
     }
 

@@ -64,7 +64,12 @@ record FilterKind<T>(
 
     /** Returns the filters of this kind in an entry, without its conditions. */
     List<? extends FilterSpec> filters(Values entry, Condition when) {
-        return entry.find(key).map(value -> builder.apply(value, when)).orElse(List.of());
+        List<? extends FilterSpec> filters =
+                entry.find(key).map(value -> builder.apply(value, when)).orElse(List.of());
+        if (role != Role.ACCESS && filters.stream().anyMatch(AccessSpec.class::isInstance)) {
+            throw new IllegalStateException(key.name() + " restricts access; declare it with FilterKind.access");
+        }
+        return filters;
     }
 
     /** Returns the everyday keys as settings. Like filters, they apply in addition to the defaults. */
