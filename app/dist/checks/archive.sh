@@ -37,7 +37,7 @@ check_three_commands() {
   has_no_warning "the archive" "$output $(journal bare scrimplb)"
   same "user of the load balancer" scrimplb "$(on bare ps -o user:32= -p "$(main_pid)")"
   has "options of the load balancer" -XX:MaxDirectMemorySize "$(on bare ps -ww -o args= -p "$(main_pid)")"
-  has "class data archive" /var/cache/scrimplb/classes- "$(on bare cat "/proc/$(main_pid)/maps")"
+  has_class_archive "the load balancer" "$(on bare cat "/proc/$(main_pid)/maps")"
   has "sudo scrimp status" blog "$(in_shell 'sudo scrimp status')"
   say "without Java, the three commands of install.md lead to an answer by HTTPS"
 }

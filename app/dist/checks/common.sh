@@ -60,6 +60,11 @@ same() { [[ $2 == "$3" ]] || fail "$1: expected '$2', found '$3'"; }
 # has WHAT PART TEXT
 has() { [[ $3 == *"$2"* ]] || fail "$1: expected '$2' in '$3'"; }
 
+# has_class_archive PROCESS MAPS: Java silently goes without a layer of the archive that it cannot use.
+has_class_archive() {
+  same "layers of the class archive in $1" 2 "$(grep -o '/var/cache/scrimplb/classes-.*' <<<"$2" | sort -u | wc -l)"
+}
+
 # prints TEXT COMMAND...: whether the command prints just this.
 prints() { [[ $("${@:2}" | tee -a /dev/stderr) == "$1" ]]; }
 

@@ -153,8 +153,7 @@ inspect_on_server() { on server docker inspect --format "{{$2}}" "$1"; }
 check_compose_start() {
   (($(wc -l <"$docker/compose.yaml") <= 22)) || fail "compose.yaml has more than 22 lines"
   patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
-  has "the files that the load balancer has loaded" /var/cache/scrimplb/classes- \
-    "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
+  has_class_archive "the load balancer" "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
   say "one command builds and starts the image, which has $(($(inspect_on_server scrimp-lb .Size) / 1000000)) MB"
 }
 

@@ -200,9 +200,10 @@ END
     wget -qO- --header "Authorization: Bearer $(grep ^admin-token scrimp.yaml | cut -d\" -f2)" http://127.0.0.1:9494/metrics')"
   local file maps
   maps=$(engine exec features cat /proc/1/maps | grep -o '/.*' | sort -u)
-  for file in libnetty_transport_native_epoll libnetty_tcnative /var/cache/scrimplb/classes-; do
+  for file in libnetty_transport_native_epoll libnetty_tcnative; do
     has "files that the load balancer has loaded" $file "$maps"
   done
+  has_class_archive "the load balancer" "$maps"
   has "the status" "it is an admin address" "$(engine exec features scrimp status)"
   [[ -n $(engine exec features ls /data) ]] || fail "the load balancer keeps nothing in /data"
   stop_container features 40

@@ -133,7 +133,7 @@ check_confinement() {
   has "capabilities of $2" "CapBnd: 0000000000000$3" "$status"
   has "privileges of $2" "NoNewPrivs: 1" "$status"
   has "file system of $2" "ro," "$(on "$1" findmnt --task "$pid" --noheadings --output VFS-OPTIONS /)"
-  has "archive of classes of $2" /var/cache/scrimplb/classes- "$(on "$1" cat "/proc/$pid/maps")"
+  has_class_archive "$2" "$(on "$1" cat "/proc/$pid/maps")"
 }
 
 open_ports() { on server ss -Hltun | awk '$5 !~ /127\.0\.0\.1/ { sub(/.*:/, "", $5); print $5 }' | sort -nu | xargs; }

@@ -62,7 +62,7 @@ check_debian13() {
   quietly on trixie scrimp lb --app plain=3000@8600
   check_native_site trixie
   before=$(https_process trixie)
-  has "class data archive" /var/cache/scrimplb/classes- "$(cat "/proc/$before/maps")"
+  has_class_archive "the load balancer" "$(cat "/proc/$before/maps")"
   check_native_log "the package on Debian 13" "${output#*Setting up scrimplb} $(journal trixie scrimplb)"
   say "Debian $(cat "$root/etc/debian_version") serves with epoll, TLS, QUIC and zstd on $(on trixie java --version | sed -n 1p)"
 

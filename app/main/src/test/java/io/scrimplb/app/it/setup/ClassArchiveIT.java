@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.scrimplb.app.it.rig.JarOnly;
 import io.scrimplb.app.it.rig.MemoryGroup;
 import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.main.cli.TrainingRun;
+import io.scrimplb.app.platform.process.jvm.ClassDataArchive;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How {@code jvm-options --archive} writes the class data archive. */
 @Tag(Part.FLOODS)
@@ -36,10 +40,20 @@ class ClassArchiveIT {
         Path other = Files.createDirectory(directory.resolve("other"));
         Files.write(other.resolve("options"), options);
 
-        assertThat(java(List.of(), other, "@options -Xlog:class+load::none -jar " + jar + " --help"))
-                .filteredOn(line -> line.matches("io\\.scrimplb\\.[\\w.$]+ source: .*"))
-                .isNotEmpty()
-                .allMatch(line -> line.contains("source: shared objects file"));
+        assertAllOurClassesAreArchived(jar, other);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-base.jsa", ".jsa"})
+    void aLayerThatACrashLeftAloneIsReplaced(String suffix) throws Exception {
+        Path top = Path.of(ClassDataArchive.of(Rig.jar(), directory).options().get(0).split("=")[1]);
+        Files.writeString(Path.of(top.toString().replace(".jsa", suffix)), "incomplete");
+        Files.writeString(directory.resolve("writing.top"), "incomplete");
+
+        List<String> options = java(List.of(), directory, "-jar " + Rig.jar() + " jvm-options backend --archive .");
+        Files.write(directory.resolve("options"), options);
+
+        assertAllOurClassesAreArchived(Rig.jar(), directory);
     }
 
     @Test
@@ -51,6 +65,16 @@ class ClassArchiveIT {
             assertThat(java(group.command(), directory, "-jar " + Rig.jar() + " jvm-options backend --archive cache"))
                     .anyMatch(option -> option.startsWith("-XX:SharedArchiveFile="));
         }
+    }
+
+    /** A process with an archive preloads nothing, so it relies on this when an upgrade overwrites its jar. */
+    private static void assertAllOurClassesAreArchived(Path jar, Path withOptions) throws Exception {
+        String loadAll = "@options -Xmx128m -Xlog:class+load::none -cp " + jar + " " + TrainingRun.class.getName();
+        assertThat(java(List.of(), withOptions, loadAll))
+                .filteredOn(line -> line.matches("io\\.scrimplb\\.[\\w.$]+ source: .*"))
+                .isNotEmpty()
+                .filteredOn(line -> !line.contains("source: shared objects file"))
+                .isEmpty();
     }
 
     private static List<String> java(List<String> prefix, Path workingDirectory, String arguments)
