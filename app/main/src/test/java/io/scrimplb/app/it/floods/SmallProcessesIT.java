@@ -88,7 +88,7 @@ class SmallProcessesIT {
                 // Features that are not configured.
                 .noneMatch(
                         name -> name.matches(
-                                ".*app.(acme.order|core.dnsprovider|fleet.(dns|vip|tree|postgresql|database|orchestrator.(scaling|actuator)))[.].*"))
+                                ".*app.(acme.order|platform.dnsprovider|fleet.(dns|vip|tree|postgresql|database|orchestrator.(scaling|actuator)))[.].*"))
                 .noneMatch(name -> name.matches(".*app.hosting.(containers[.]|announce.Container).*"))
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.compress.") || name.contains(".zstd."))
                 .noneMatch(name -> name.matches(".*[.](quic|http3|h3)[.].*"))

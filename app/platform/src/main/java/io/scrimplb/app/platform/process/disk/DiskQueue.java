@@ -64,14 +64,15 @@ public final class DiskQueue implements Executor {
     /** The client key for tasks that belong to no request. */
     private static final long NO_CLIENT = -1;
 
-    private static final LocalReply BUSY =
-            new LocalReply(503, ErrorCause.OVERLOADED, "too many requests are waiting for the disk", 5);
-    private static final LocalReply STALLED =
-            new LocalReply(503, ErrorCause.UPSTREAM_TIMEOUT, "the disk that stores this site is not responding", 5);
-
     /** Reports that a task was not run, because the queue is full or the disk is not responding. */
     public static final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1;
+
+        // Declared here, so that a backend whose queues refuse nothing loads none of the HTTP classes.
+        private static final LocalReply BUSY =
+                new LocalReply(503, ErrorCause.OVERLOADED, "too many requests are waiting for the disk", 5);
+        private static final LocalReply STALLED =
+                new LocalReply(503, ErrorCause.UPSTREAM_TIMEOUT, "the disk that stores this site is not responding", 5);
 
         private final transient LocalReply reply;
 
@@ -181,10 +182,10 @@ public final class DiskQueue implements Executor {
     /** Queues a task and returns null, or returns the reason for refusing it. */
     private synchronized @Nullable LocalReply offer(long client, Runnable task, boolean limited) {
         if (stalledThreads() == maxThreads) {
-            return STALLED;
+            return UnavailableException.STALLED;
         }
         if (limited && waitingCount >= MAX_WAITING && !makeRoomFor(client)) {
-            return BUSY;
+            return UnavailableException.BUSY;
         }
         add(client, task);
         return null;
@@ -200,7 +201,7 @@ public final class DiskQueue implements Executor {
         for (Runnable candidate : longest) {
             if (candidate instanceof Task<?> task && task.limited) {
                 remove(task.client, task);
-                task.fail(new UnavailableException(BUSY));
+                task.fail(new UnavailableException(UnavailableException.BUSY));
                 return true;
             }
         }
@@ -312,14 +313,14 @@ public final class DiskQueue implements Executor {
         }
 
         private void timeOut() {
-            call.execute(() -> call.reply(STALLED));
+            call.execute(() -> call.reply(UnavailableException.STALLED));
             cancel();
         }
 
         @Override
         public void cancel() {
             if (remove(client, this)) {
-                fail(new UnavailableException(STALLED));
+                fail(new UnavailableException(UnavailableException.STALLED));
             }
         }
 
