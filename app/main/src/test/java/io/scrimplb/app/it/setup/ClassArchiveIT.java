@@ -46,7 +46,8 @@ class ClassArchiveIT {
     @ParameterizedTest
     @ValueSource(strings = {"-base.jsa", ".jsa"})
     void aLayerThatACrashLeftAloneIsReplaced(String suffix) throws Exception {
-        Path top = Path.of(ClassDataArchive.of(Rig.jar(), directory).options().get(0).split("=")[1]);
+        Path top = Path.of(
+                ClassDataArchive.of(Rig.jar(), directory).options().get(0).split("=")[1]);
         Files.writeString(Path.of(top.toString().replace(".jsa", suffix)), "incomplete");
         Files.writeString(directory.resolve("writing.top"), "incomplete");
 
