@@ -32,7 +32,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.Security;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,10 +50,6 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public void prepare() {
-        // A remembered answer can lead to the next container that has got the address, and a remembered failure delays
-        // a container that has just started.
-        Security.setProperty("networkaddress.cache.ttl", "0");
-        Security.setProperty("networkaddress.cache.negative.ttl", "0");
         NativeLibraries.chooseDirectory();
     }
 
