@@ -244,6 +244,7 @@ class SavedBackendsTest {
     @Test
     void aDamagedFileIsIgnored() throws IOException {
         write(backend(Claims.UNLIMITED));
+        awaitFile();
         Path file = state.resolve("cluster/backends.json");
         Files.writeString(file, Files.readString(file).substring(0, 200));
         assertThat(read("one", NOW)).isEmpty();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import java.util.Objects;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
@@ -237,10 +238,11 @@ final class TokenCreateCommand {
     }
 
     private Claims claims() {
-        return TokenFlags.claims(
-                CommandSpecs.value(limits.get("domains")),
-                CommandSpecs.value(limits.get("ports")),
-                CommandSpecs.value(limits.get("addresses")));
+        return TokenFlags.claims(limit("domains"), limit("ports"), limit("addresses"));
+    }
+
+    private <T> Optional<T> limit(String option) {
+        return CommandSpecs.value(Objects.requireNonNull(limits.get(option)));
     }
 
     private void warn(Claims claims) {

@@ -144,13 +144,12 @@ final class ForwardAuthTest {
         assertThat(response.values("Location")).containsExactly("https://auth.example.com/?rd=back");
         assertThat(response.values("Set-Cookie")).containsExactly("a=1", "b=2");
         assertThat(response.text()).endsWith("Found");
+        Map<Integer, List<String>> causes = Map.of(401, List.of("unauthorized"), 403, List.of("not-allowed"), 404, List.of("not-found"), 500, List.of("refused"));
         for (int status : new int[] {300, 304, 401, 403, 404, 500}) {
             answers = exchange -> LocalHttp.text(exchange, status, "");
             Response refused = site.get(APP + "/", SESSION);
             assertThat(refused.status()).isEqualTo(status);
-            assertThat(refused.values("X-Scrimp-Error"))
-                    .isEqualTo(Map.of(401, List.of("unauthorized"), 403, List.of("not-allowed"))
-                            .getOrDefault(status, List.of()));
+            assertThat(refused.values("X-Scrimp-Error")).isEqualTo(causes.getOrDefault(status, List.of()));
         }
         assertThat(site.served).isEmpty();
     }
