@@ -117,6 +117,23 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <!-- Only the SDK's clients need these, and the jar has none. -->
+                  <artifact>software.amazon.awssdk:sdk-core</artifact>
+                  <excludes>
+                    <exclude>META-INF/native-image/**</exclude>
+                    <exclude>**/mime.types</exclude>
+                    <exclude>**/VersionInfo.java*</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- The credential providers use its HTTP requests, but not its tables of regions and services. -->
+                  <artifact>software.amazon.awssdk:regions</artifact>
+                  <excludes>
+                    <exclude>software/amazon/awssdk/regions/*metadata/**</exclude>
+                    <exclude>**/endpoints.json</exclude>
+                  </excludes>
+                </filter>
+                <filter>
                   <!-- Only its wire format is used. Its services would offer it to the JVM as the resolver of all names. -->
                   <artifact>dnsjava:dnsjava</artifact>
                   <excludes>

@@ -78,7 +78,8 @@ public final class InstanceMetadata {
         }
     }
 
-    private String endpoint() {
+    /** Returns the URL of the metadata service, without a trailing slash. */
+    public String endpoint() {
         String endpoint = environment.get("AWS_EC2_METADATA_SERVICE_ENDPOINT").orElse(DEFAULT_ENDPOINT);
         return endpoint.endsWith("/") ? endpoint.substring(0, endpoint.length() - 1) : endpoint;
     }

@@ -3,81 +3,127 @@ package io.scrimplb.seed.s3;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.address.InstanceMetadata;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.file.FileSystemException;
+import java.util.Map;
 import java.util.Optional;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
+import software.amazon.awssdk.profiles.Profile;
+import software.amazon.awssdk.profiles.ProfileFile;
 
 /**
  * Gets AWS credentials from the first configured source. Like the AWS tools, it tries the environment, the profile
- * files, the container role and the instance role, in that order.
+ * files, the container role and the instance role, in that order. The AWS SDK reads each source, and caches and renews
+ * the credentials of roles. Thread-safe. May block for a few seconds.
+ *
+ * <p>The SDK's default chain is not used. It passes over a misconfigured source and continues under another identity,
+ * and it waits without a limit for the command that a profile names.
  */
 final class CredentialsChain {
-    private static final String ROLES = "iam/security-credentials/";
+    private static final String ADVICE =
+            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the instance a role";
 
-    /** A source of credentials. Thread-safe. May block for a few seconds. */
+    /** Credentials, and the name of their source for use in messages. */
+    record Credentials(AwsCredentialsIdentity identity, String from) {}
+
+    /** Supplies credentials, or fails with a message that never contains a secret. */
     @FunctionalInterface
     interface Source {
-        /**
-         * Reads the credentials.
-         *
-         * @return the credentials, or empty if this source is not configured
-         * @throws SeedException if the source is configured but unusable; the message never contains a secret
-         */
-        Optional<AwsCredentials> find() throws SeedException;
+        Credentials find() throws SeedException;
     }
 
-    private final List<Source> sources;
+    private final Environment environment = Environment.system();
+    private final InstanceMetadata metadata = new InstanceMetadata(environment);
+    private final AwsCredentialsProvider container =
+            ContainerCredentialsProvider.builder().build();
+    private final AwsCredentialsProvider instance = InstanceProfileCredentialsProvider.builder()
+            .endpoint(metadata.endpoint())
+            .profileFile(ProfileFile::defaultProfileFile)
+            .build();
 
-    CredentialsChain(Environment environment) {
-        InstanceMetadata metadata = new InstanceMetadata(environment);
-        this.sources = List.of(
-                () -> fromEnvironment(environment),
-                new ProfileCredentials(environment),
-                new ContainerCredentials(environment),
-                () -> fromInstance(metadata));
+    /** Returns the credentials from the first configured source. See {@link Source}. */
+    Credentials find() throws SeedException {
+        if (isSet("AWS_ACCESS_KEY_ID") != isSet("AWS_SECRET_ACCESS_KEY")) {
+            throw new SeedException("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
+        }
+        if (isSet("AWS_ACCESS_KEY_ID")) {
+            return resolve(EnvironmentVariableCredentialsProvider.create(), "the environment", "");
+        }
+        Optional<Credentials> profile = fromProfile();
+        if (profile.isPresent()) {
+            return profile.get();
+        }
+        if (isSet("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") || isSet("AWS_CONTAINER_CREDENTIALS_FULL_URI")) {
+            return resolve(container, "the container role", "");
+        }
+        if (metadata.disabled()) {
+            throw new SeedException(ADVICE);
+        }
+        return resolve(instance, "the instance role", ADVICE + "; ");
     }
 
-    /** Returns the credentials from the first configured source. See {@link Source#find}. */
-    Optional<AwsCredentials> find() throws SeedException {
-        for (Source source : sources) {
-            Optional<AwsCredentials> found = source.find();
-            if (found.isPresent()) {
-                return found;
+    /** Reads the files every time, so that an edit takes effect at once. */
+    private Optional<Credentials> fromProfile() throws SeedException {
+        String name = environment.get("AWS_PROFILE").orElse("default");
+        ProfileFile files;
+        try {
+            files = ProfileFile.defaultProfileFile();
+        } catch (RuntimeException e) {
+            throw new SeedException("the AWS profile files cannot be read: " + e.getMessage());
+        }
+        Map<String, String> values =
+                files.profile(name).map(Profile::properties).orElse(Map.of());
+        for (String key : values.keySet()) {
+            if (key.equals("role_arn") || key.equals("credential_process") || key.startsWith("sso_")) {
+                throw new SeedException("profile " + name + " uses " + key
+                        + ", which is not supported: use access keys or an instance role");
             }
+        }
+        if (values.containsKey("aws_access_key_id") && values.containsKey("aws_secret_access_key")) {
+            AwsCredentialsProvider provider = ProfileCredentialsProvider.builder()
+                    .profileFile(files)
+                    .profileName(name)
+                    .build();
+            return Optional.of(resolve(provider, "profile " + name, ""));
+        }
+        if (isSet("AWS_PROFILE")) {
+            throw new SeedException("AWS_PROFILE is " + name + ", but that profile has no access keys");
         }
         return Optional.empty();
     }
 
-    private static Optional<AwsCredentials> fromEnvironment(Environment environment) throws SeedException {
-        Optional<String> access = environment.get("AWS_ACCESS_KEY_ID");
-        Optional<String> secret = environment.get("AWS_SECRET_ACCESS_KEY");
-        if (access.isPresent() != secret.isPresent()) {
-            throw new SeedException("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
-        }
-        return access.flatMap(key -> secret.map(
-                value -> AwsCredentials.lasting(key, value, environment.get("AWS_SESSION_TOKEN"), "the environment")));
+    private boolean isSet(String variable) {
+        return environment.get(variable).isPresent();
     }
 
-    /** Returns the credentials of the EC2 instance's role, if it has one. */
-    private static Optional<AwsCredentials> fromInstance(InstanceMetadata metadata) throws SeedException {
-        if (metadata.disabled()) {
-            return Optional.empty();
-        }
+    private static Credentials resolve(AwsCredentialsProvider provider, String from, String advice)
+            throws SeedException {
         try {
-            Optional<String> role =
-                    metadata.get(ROLES).flatMap(list -> list.lines().findFirst());
-            if (role.isEmpty()) {
-                return Optional.empty();
-            }
-            Optional<String> document = metadata.get(ROLES + role.get());
-            return document.isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(AwsCredentials.parse(
-                            document.get().getBytes(StandardCharsets.UTF_8), "the instance role " + role.get()));
-        } catch (IOException e) {
-            throw new SeedException(
-                    "there is no AWS_ACCESS_KEY_ID, no profile and no container role, and " + e.getMessage(), e);
+            return new Credentials(provider.resolveCredentials(), from);
+        } catch (RuntimeException e) {
+            // The cause is not attached, because a parser's message may quote the secret.
+            throw new SeedException(advice + from + ": " + reason(e));
         }
+    }
+
+    /** Returns the innermost message that is known to quote neither a response nor a token. */
+    private static String reason(RuntimeException failure) {
+        String reason = "the credentials are malformed";
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof SdkException
+                    || cause instanceof SocketException
+                    || cause instanceof SocketTimeoutException
+                    || cause instanceof FileSystemException) {
+                reason = String.valueOf(cause.getMessage());
+            }
+        }
+        return reason;
     }
 }

@@ -11,7 +11,6 @@ import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
 import software.amazon.awssdk.http.auth.spi.signer.SignedRequest;
 import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
-import software.amazon.awssdk.identity.spi.AwsSessionCredentialsIdentity;
 
 /** Creates signed requests for the JDK's HTTP client. */
 final class S3Requests {
@@ -29,12 +28,12 @@ final class S3Requests {
     }
 
     HttpRequest signed(
-            String method, URI target, Map<String, String> headers, byte[] body, AwsCredentials credentials) {
+            String method, URI target, Map<String, String> headers, byte[] body, AwsCredentialsIdentity credentials) {
         SdkHttpRequest.Builder unsigned =
                 SdkHttpRequest.builder().method(SdkHttpMethod.fromValue(method)).uri(target);
         headers.forEach(unsigned::putHeader);
         SdkHttpRequest request = unsigned.build();
-        SignedRequest signed = signer.sign(sign -> sign.identity(identity(credentials))
+        SignedRequest signed = signer.sign(sign -> sign.identity(credentials)
                 .request(request)
                 .payload(() -> new ByteArrayInputStream(body))
                 .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
@@ -55,13 +54,5 @@ final class S3Requests {
             }
         });
         return ready.build();
-    }
-
-    private static AwsCredentialsIdentity identity(AwsCredentials credentials) {
-        return credentials
-                .sessionToken()
-                .<AwsCredentialsIdentity>map(token ->
-                        AwsSessionCredentialsIdentity.create(credentials.accessKey(), credentials.secretKey(), token))
-                .orElseGet(() -> AwsCredentialsIdentity.create(credentials.accessKey(), credentials.secretKey()));
     }
 }

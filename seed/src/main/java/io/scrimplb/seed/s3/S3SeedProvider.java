@@ -12,8 +12,8 @@ import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.seed.SeedVersion;
+import io.scrimplb.seed.s3.CredentialsChain.Credentials;
 import java.io.IOException;
-import java.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,10 +50,9 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
      * path-style}.
      */
     public static SeedProvider create(ProviderConfig config) throws SeedConfigException {
-        Environment environment = Environment.system();
         return new S3SeedProvider(
-                S3Location.from(config, environment),
-                new CachedCredentials(new CredentialsChain(environment)::find, Clock.systemUTC()),
+                S3Location.from(config, Environment.system()),
+                new CredentialsChain()::find,
                 BoundedHttpClient.remote());
     }
 
@@ -84,7 +83,7 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
 
     @Override
     public SeedSnapshot read() throws SeedException {
-        AwsCredentials as = resolve();
+        Credentials as = resolve();
         BoundedHttpClient.Reply reply = send("GET", Map.of(), NO_BODY, as);
         if (reply.status() == 404 && !S3Failures.code(reply).equals("NoSuchBucket")) {
             return SeedSnapshot.absent();
@@ -100,7 +99,7 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
     @Override
     public void write(SeedSet seeds, SeedVersion version) throws SeedException {
         byte[] body = seeds.toJson();
-        AwsCredentials as = resolve();
+        Credentials as = resolve();
         BoundedHttpClient.Reply reply = put(body, conditional ? version : new SeedVersion.Untagged(), as);
         if (reply.status() == 501 && conditional && !(version instanceof SeedVersion.Untagged)) {
             BoundedHttpClient.Reply plain = put(body, new SeedVersion.Untagged(), as);
@@ -135,7 +134,7 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
         }
     }
 
-    private BoundedHttpClient.Reply put(byte[] body, SeedVersion version, AwsCredentials as) throws SeedException {
+    private BoundedHttpClient.Reply put(byte[] body, SeedVersion version, Credentials as) throws SeedException {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put("Content-Type", "application/json");
         if (version instanceof SeedVersion.Tagged tagged) {
@@ -146,24 +145,21 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
         return send("PUT", headers, body, as);
     }
 
-    private BoundedHttpClient.Reply send(String method, Map<String, String> headers, byte[] body, AwsCredentials as)
+    private BoundedHttpClient.Reply send(String method, Map<String, String> headers, byte[] body, Credentials as)
             throws SeedException {
         try {
-            return http.send(requests.signed(method, where.object(), headers, body, as));
+            return http.send(requests.signed(method, where.object(), headers, body, as.identity()));
         } catch (IOException e) {
             throw new SeedException(
                     where + " at " + where.object().getRawAuthority() + " cannot be reached: " + e.getMessage(), e);
         }
     }
 
-    private AwsCredentials resolve() throws SeedException {
-        Optional<AwsCredentials> found;
+    private Credentials resolve() throws SeedException {
         try {
-            found = credentials.find();
+            return credentials.find();
         } catch (SeedException e) {
             throw new SeedException("no credentials for " + where + ": " + e.getMessage(), e);
         }
-        return found.orElseThrow(() -> new SeedException("no credentials for " + where
-                + ": set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the instance a role"));
     }
 }

@@ -18,7 +18,7 @@ public final class MetadataService implements AutoCloseable {
     public MetadataService() throws IOException {}
 
     public Environment environment() {
-        return Map.of("AWS_EC2_METADATA_SERVICE_ENDPOINT", http.url() + "/", "HOME", "/nonexistent")::get;
+        return Map.of("AWS_EC2_METADATA_SERVICE_ENDPOINT", http.url() + "/")::get;
     }
 
     private void answer(HttpExchange exchange) throws IOException {

@@ -21,6 +21,7 @@ import io.scrimplb.seed.SeedPublisher.PushResult;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedVersion;
+import io.scrimplb.seed.s3.CredentialsChain.Credentials;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.net.URI;
@@ -30,7 +31,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 
 final class S3SeedProviderTest {
     private static final Environment EMPTY = name -> null;
@@ -50,7 +51,12 @@ final class S3SeedProviderTest {
         server = new S3Server();
         BoundedHttpClient.Reply made = BoundedHttpClient.remote()
                 .send(new S3Requests("eu-west-1")
-                        .signed("PUT", URI.create(server.url() + "/seeds-bucket"), Map.of(), new byte[0], right()));
+                        .signed(
+                                "PUT",
+                                URI.create(server.url() + "/seeds-bucket"),
+                                Map.of(),
+                                new byte[0],
+                                right().identity()));
         assertThat(made.status()).isEqualTo(200);
     }
 
@@ -59,8 +65,8 @@ final class S3SeedProviderTest {
         server.close();
     }
 
-    private static AwsCredentials right() {
-        return AwsCredentials.lasting(S3Server.ACCESS, S3Server.SECRET, Optional.empty(), "the test");
+    private static Credentials right() {
+        return new Credentials(AwsCredentialsIdentity.create(S3Server.ACCESS, S3Server.SECRET), "the test");
     }
 
     private static S3Location location(String json) throws Exception {
@@ -68,10 +74,10 @@ final class S3SeedProviderTest {
         return S3Location.from(new ProviderConfig("s3", config), EMPTY);
     }
 
-    private static S3SeedProvider at(String url, String bucket, String key, AwsCredentials as) throws Exception {
+    private static S3SeedProvider at(String url, String bucket, String key, Credentials as) throws Exception {
         S3Location where = location(
                 "{'bucket':'" + bucket + "','region':'eu-west-1','key':'" + key + "','endpoint':'" + url + "'}");
-        return new S3SeedProvider(where, () -> Optional.ofNullable(as), BoundedHttpClient.remote());
+        return new S3SeedProvider(where, () -> as, BoundedHttpClient.remote());
     }
 
     private static S3SeedProvider object(String key) throws Exception {
@@ -129,7 +135,7 @@ final class S3SeedProviderTest {
 
     @Test
     void aWrongSecretIsReportedWithWhereItCameFrom() throws Exception {
-        AwsCredentials wrong = AwsCredentials.lasting(S3Server.ACCESS, "WRONG", Optional.empty(), "the environment");
+        Credentials wrong = new Credentials(AwsCredentialsIdentity.create(S3Server.ACCESS, "WRONG"), "the environment");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", wrong).seeds())
                 .isInstanceOf(SeedException.class)
                 .hasMessage("reading s3://seeds-bucket/k returned status 403 SignatureDoesNotMatch:"
@@ -140,14 +146,12 @@ final class S3SeedProviderTest {
 
     @Test
     void anUnknownKeyAndAMissingBucketAreReported() throws Exception {
-        AwsCredentials unknown = AwsCredentials.lasting("NOBODY", "x", Optional.empty(), "profile p");
+        Credentials unknown = new Credentials(AwsCredentialsIdentity.create("NOBODY", "x"), "profile p");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", unknown).seeds())
                 .hasMessageContaining(
                         "InvalidAccessKeyId: the access key from profile p is not recognized by the storage service");
         assertThatThrownBy(() -> at(server.url(), "other-bucket", "k", right()).seeds())
                 .hasMessageContaining("404 NoSuchBucket: create the bucket");
-        assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", null).seeds())
-                .hasMessageStartingWith("no credentials for s3://seeds-bucket/k: set AWS_ACCESS_KEY_ID");
     }
 
     @Test
@@ -160,7 +164,7 @@ final class S3SeedProviderTest {
                                 URI.create(server.url() + "/seeds-bucket/corrupt"),
                                 Map.of(),
                                 "<html>".getBytes(StandardCharsets.UTF_8),
-                                right()));
+                                right().identity()));
         assertThat(put.status()).isEqualTo(200);
         assertThatThrownBy(provider::read)
                 .isInstanceOfSatisfying(
