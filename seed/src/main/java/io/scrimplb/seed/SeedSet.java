@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -163,15 +162,13 @@ public final class SeedSet {
 
     /** Returns a copy without the given seed. */
     public SeedSet without(Seed own) {
-        ObjectNode copy = root.deepCopy();
-        ArrayNode kept = Json.array();
-        for (JsonNode entry : copy.path(SEEDS)) {
-            if (read(entry).filter(own::sameMember).isEmpty()) {
-                kept.add(entry);
-            }
-        }
-        copy.set(SEEDS, kept);
-        return new SeedSet(copy);
+        SeedSet copy = new SeedSet(root.deepCopy());
+        copy.entries().removeIf(entry -> isOf(own, entry));
+        return copy;
+    }
+
+    private static boolean isOf(Seed member, JsonNode entry) {
+        return read(entry).filter(member::sameMember).isPresent();
     }
 
     private static String stamp(Instant now) {
@@ -198,10 +195,10 @@ public final class SeedSet {
         if (entries.size() <= MAX_SEEDS && excess <= 0) {
             return this;
         }
-        List<JsonNode> oldestFirst = new ArrayList<>();
-        entries.forEach(oldestFirst::add);
-        oldestFirst.removeIf(entry -> read(entry).filter(own::sameMember).isPresent());
-        oldestFirst.sort(Comparator.comparing(SeedSet::age));
+        List<JsonNode> oldestFirst = entries.valueStream()
+                .filter(entry -> !isOf(own, entry))
+                .sorted(Comparator.comparing(SeedSet::age))
+                .toList();
         int surplus = entries.size() - MAX_SEEDS;
         // Compare by identity, because two entries may be equal.
         Set<JsonNode> dropped = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -213,13 +210,7 @@ public final class SeedSet {
             surplus--;
             excess -= entry.toString().length();
         }
-        ArrayNode kept = Json.array();
-        for (JsonNode entry : entries) {
-            if (!dropped.contains(entry)) {
-                kept.add(entry);
-            }
-        }
-        root.set(SEEDS, kept);
+        entries.removeIf(dropped::contains);
         return this;
     }
 

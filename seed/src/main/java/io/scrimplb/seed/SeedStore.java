@@ -1,10 +1,12 @@
 package io.scrimplb.seed;
 
+import java.util.List;
+import java.util.Optional;
+
 /**
- * Reads and writes the "seed object", the shared JSON document that lists the load balancers' addresses. Thread-safe.
- * Calls block until the source responds or times out.
+ * A provider that reads and writes the "seed object", the shared JSON document that lists the load balancers' addresses.
  */
-public interface SeedStore {
+public interface SeedStore extends SeedProvider {
     /**
      * Reads the stored seeds.
      *
@@ -20,4 +22,14 @@ public interface SeedStore {
      * @throws SeedException if the store cannot be written
      */
     void write(SeedSet seeds, SeedVersion version) throws SeedException;
+
+    @Override
+    default List<Seed> seeds() throws SeedException {
+        return read().seeds().seeds();
+    }
+
+    @Override
+    default Optional<SeedStore> store() {
+        return Optional.of(this);
+    }
 }

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A store in memory with versions, which a test can make fail. */
-final class MemoryStore implements SeedProvider, SeedStore {
+final class MemoryStore implements SeedStore {
     private byte @Nullable [] content;
     private int version;
 

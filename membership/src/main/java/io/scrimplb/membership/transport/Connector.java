@@ -11,21 +11,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Opens TCP connections to other members and accepts their connections. Runs on the event loop. */
-final class Connector {
+record Connector(EventLoop loop, Connections connections, ConnectionFactory factory) {
     private static final int CONNECT_MILLIS = 3_000;
 
     /** A connection attempt that takes at least a second to fail can be retried without further delay. */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private final EventLoop loop;
-    private final Connections connections;
-    private final ConnectionFactory factory;
-
-    Connector(EventLoop loop, Connections connections, ConnectionFactory factory) {
-        this.loop = loop;
-        this.connections = connections;
-        this.factory = factory;
-    }
 
     /**
      * Returns the open or pending connection to an address, starting a new attempt if necessary. Returns null during

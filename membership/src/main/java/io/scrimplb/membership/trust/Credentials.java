@@ -24,7 +24,6 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,20 +66,8 @@ public final class Credentials {
     }
 
     /**
-     * Creates the credentials of a member that knows the cluster secret. Deriving keys from a secret that a person
-     * chose is deliberately slow, and takes up to half a second per secret.
-     *
-     * @param previous the old secret, which remains valid while the cluster changes to the new one; null at other times
-     */
-    public static Credentials of(ClusterSecret secret, @Nullable ClusterSecret previous) {
-        return of(
-                previous == null || previous.equals(secret) ? List.of(secret) : List.of(secret, previous),
-                List.of(),
-                "");
-    }
-
-    /**
-     * Creates the credentials of a member that holds one or more cluster secrets.
+     * Creates the credentials of a member that holds one or more cluster secrets. Deriving keys from a secret that a
+     * person chose is deliberately slow, and takes up to half a second per secret.
      *
      * @param accepted the valid secrets, most preferred first; at least one
      * @param retired former secrets, kept so that a machine with an outdated secret can still verify this member when

@@ -11,6 +11,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedProvider;
 import java.io.BufferedReader;
@@ -94,7 +95,7 @@ final class MemberHost {
                 CLUSTER, role, name, InetAddress.getByName(order[3]), Integer.parseInt(order[4]), 0, null, 0);
         List<Seed> seeds =
                 Arrays.stream(order[5].split(",")).map(s -> Seed.parse(s, 0)).toList();
-        Credentials credentials = secret.isEmpty() ? null : Credentials.of(ClusterSecret.parse(secret, false), null);
+        Credentials credentials = secret.isEmpty() ? null : TestCredentials.of(ClusterSecret.parse(secret, false));
         Membership member = JGroupsMembership.start(spec, credentials, new FixedSeeds(seeds), new ViewWriter(name));
         members.put(name, member);
         if (role == Role.BACKEND) {

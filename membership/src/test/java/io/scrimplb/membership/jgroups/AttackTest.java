@@ -7,6 +7,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Patience;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -72,7 +73,7 @@ abstract class AttackTest extends ClusterTest {
     /** For somebody who knows the secret; null if the cluster has none. */
     @Nullable
     Credentials credentials() {
-        return secured ? Credentials.of(secret, null) : null;
+        return secured ? TestCredentials.of(secret) : null;
     }
 
     InetSocketAddress port(Node node) {

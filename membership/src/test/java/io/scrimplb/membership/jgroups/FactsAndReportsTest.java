@@ -16,6 +16,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
@@ -38,7 +39,7 @@ class FactsAndReportsTest extends ClusterTest {
     }
 
     private Node loadBalancer(String name, boolean secured) throws Exception {
-        Node node = start(spec(Role.LOAD_BALANCER, name), secured ? Credentials.of(secret, null) : null);
+        Node node = start(spec(Role.LOAD_BALANCER, name), secured ? TestCredentials.of(secret) : null);
         seeds.publish(node.membership());
         return node;
     }

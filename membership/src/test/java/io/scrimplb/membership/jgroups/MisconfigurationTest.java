@@ -9,6 +9,7 @@ import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.Part;
@@ -50,11 +51,11 @@ class MisconfigurationTest extends ClusterTest {
     @Test
     @Tag(Part.TIMING)
     void eachMistakeOfABackendIsExplainedInOneLine() throws Exception {
-        Node secured = start(spec(Role.LOAD_BALANCER, "secured"), Credentials.of(secret, null));
+        Node secured = start(spec(Role.LOAD_BALANCER, "secured"), TestCredentials.of(secret));
         Node plain = start(spec(Role.LOAD_BALANCER, "plain"));
         Node next = start(spec(Role.LOAD_BALANCER, "next"), null, NEXT, new TestSeeds());
         Node named = start(spec("other", Role.LOAD_BALANCER, "named", LOOPBACK, 0, 0));
-        Credentials stranger = Credentials.of(ClusterSecret.generate(), null);
+        Credentials stranger = TestCredentials.of(ClusterSecret.generate());
         Instant past = Instant.now().minusSeconds(3_600);
         Credentials expired = Credentials.of(JoinToken.create(secret, Role.BACKEND, Claims.UNLIMITED, past));
         Credentials foreign = Credentials.of(JoinToken.create(
@@ -142,7 +143,7 @@ class MisconfigurationTest extends ClusterTest {
     @Test
     @Tag(Part.TIMING)
     void loadBalancerFoundsNoSecondClusterIfItCannotJoinTheFirst() throws Exception {
-        Node first = start(spec(Role.LOAD_BALANCER, "first"), Credentials.of(secret, null));
+        Node first = start(spec(Role.LOAD_BALANCER, "first"), TestCredentials.of(secret));
         TestSeeds named = new TestSeeds();
         named.publish(at(first));
         CapturedLog log = new CapturedLog();
@@ -150,7 +151,7 @@ class MisconfigurationTest extends ClusterTest {
         try (log) {
             second = start(
                     spec(Role.LOAD_BALANCER, "second"),
-                    Credentials.of(ClusterSecret.generate(), null),
+                    TestCredentials.of(ClusterSecret.generate()),
                     ProtocolVersions.OWN,
                     named);
             await().until(() -> !second.told().troubles.isEmpty());

@@ -14,6 +14,7 @@ import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetSocketAddress;
@@ -127,7 +128,7 @@ class OverlappingViewsTest extends ClusterTest {
     @Test
     void loadBalancersThatFollowEachOtherDoNotWaitForABackend() throws Exception {
         Node seed = seed();
-        Node second = start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null));
+        Node second = start(spec(Role.LOAD_BALANCER, "lb-2"), TestCredentials.of(secret));
         Node backend = backend("web-1", Proof.JOIN_TOKEN);
         awaitOneView(seed, second, backend);
         long before = number(seed);
@@ -142,7 +143,7 @@ class OverlappingViewsTest extends ClusterTest {
     @Test
     void coordinatorThatGetsAMergedViewTwiceGoesOnMerging() throws Exception {
         Node seed = seed();
-        Node second = start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null));
+        Node second = start(spec(Role.LOAD_BALANCER, "lb-2"), TestCredentials.of(secret));
         awaitOneView(seed, second);
         List<Node> sorted = Stream.of(seed, second)
                 .sorted(Comparator.comparing(OverlappingViewsTest::address))
@@ -225,8 +226,8 @@ class OverlappingViewsTest extends ClusterTest {
     void anyViewsBecomeOne() throws Exception {
         Node[] all = {
             seed(),
-            start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null)),
-            start(spec(Role.LOAD_BALANCER, "lb-3"), Credentials.of(secret, null)),
+            start(spec(Role.LOAD_BALANCER, "lb-2"), TestCredentials.of(secret)),
+            start(spec(Role.LOAD_BALANCER, "lb-3"), TestCredentials.of(secret)),
             backend("web-1", Proof.SECRET),
             backend("web-2", Proof.SECRET),
             backend("web-3", Proof.JOIN_TOKEN),
@@ -257,7 +258,7 @@ class OverlappingViewsTest extends ClusterTest {
     }
 
     private Node seed() throws Exception {
-        Node node = start(spec(Role.LOAD_BALANCER, "seed"), Credentials.of(secret, null));
+        Node node = start(spec(Role.LOAD_BALANCER, "seed"), TestCredentials.of(secret));
         seeds.publish(node.membership());
         return node;
     }
@@ -265,14 +266,14 @@ class OverlappingViewsTest extends ClusterTest {
     /** It founds a cluster of its own, since it has no seeds and is none. */
     private Node unknownLoadBalancer() throws Exception {
         return start(
-                spec(Role.LOAD_BALANCER, "other"), Credentials.of(secret, null), ProtocolVersions.OWN, new TestSeeds());
+                spec(Role.LOAD_BALANCER, "other"), TestCredentials.of(secret), ProtocolVersions.OWN, new TestSeeds());
     }
 
     private Node backend(String name, Proof proof) throws Exception {
         return start(
                 spec(Role.BACKEND, name),
                 proof == Proof.SECRET
-                        ? Credentials.of(secret, null)
+                        ? TestCredentials.of(secret)
                         : Credentials.of(JoinToken.create(
                                 secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(600))));
     }

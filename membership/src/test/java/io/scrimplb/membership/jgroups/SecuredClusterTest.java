@@ -12,6 +12,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.trust.InMemoryHandshake;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.membership.trust.TrustException;
 import io.scrimplb.testing.Part;
 import java.time.Duration;
@@ -33,7 +34,7 @@ class SecuredClusterTest extends ClusterTest {
         Node lb = loadBalancer("lb", secret, null);
 
         long started = System.nanoTime();
-        Node backend = start(spec(Role.BACKEND, "web-1"), Credentials.of(secret, null));
+        Node backend = start(spec(Role.BACKEND, "web-1"), TestCredentials.of(secret));
         awaitMembers(2, lb, backend);
         System.out.println("join with a secret: " + (System.nanoTime() - started) / 1_000_000 + " ms");
 
@@ -45,8 +46,8 @@ class SecuredClusterTest extends ClusterTest {
     @Test
     void noteOfAnySizeReachesItsReceiver() throws Exception {
         Node lb = loadBalancer("lb-1", secret, null);
-        Node other = start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null));
-        Node backend = start(spec(Role.BACKEND, "web-1"), Credentials.of(secret, null));
+        Node other = start(spec(Role.LOAD_BALANCER, "lb-2"), TestCredentials.of(secret));
+        Node backend = start(spec(Role.BACKEND, "web-1"), TestCredentials.of(secret));
         awaitMembers(3, lb, other, backend);
         String large = "x".repeat(64 * 1024);
 
@@ -62,7 +63,7 @@ class SecuredClusterTest extends ClusterTest {
 
     @Test
     void idOfAMemberIsDerivedFromItsKey() throws Exception {
-        Credentials credentials = Credentials.of(secret, null);
+        Credentials credentials = TestCredentials.of(secret);
         Node lb = start(spec(Role.LOAD_BALANCER, "lb"), credentials);
 
         UUID key = credentials.memberId();
@@ -77,7 +78,7 @@ class SecuredClusterTest extends ClusterTest {
                 JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60));
         Credentials credentials = Credentials.of(token);
         Node backend = start(spec(Role.BACKEND, "web-1"), credentials);
-        Node trusted = start(spec(Role.BACKEND, "web-2"), Credentials.of(secret, null));
+        Node trusted = start(spec(Role.BACKEND, "web-2"), TestCredentials.of(secret));
         awaitMembers(3, lb, backend, trusted);
 
         RemoteMember seen = lb.membership().network().peer(UUID.fromString(backend.id()));
@@ -101,10 +102,10 @@ class SecuredClusterTest extends ClusterTest {
 
     @Test
     void aRevokedBackendSaysSo() throws Exception {
-        Credentials own = Credentials.of(secret, null);
+        Credentials own = TestCredentials.of(secret);
         Node lb = start(spec(Role.LOAD_BALANCER, "lb"), own);
         seeds.publish(lb.membership());
-        Node older = start(spec(Role.BACKEND, "web-1"), Credentials.of(secret, null));
+        Node older = start(spec(Role.BACKEND, "web-1"), TestCredentials.of(secret));
         awaitMembers(2, lb, older);
         JoinToken token =
                 JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(600));
@@ -165,7 +166,7 @@ class SecuredClusterTest extends ClusterTest {
     void secretCanBeChangedOneMemberAfterTheOther() throws Exception {
         ClusterSecret next = ClusterSecret.generate();
         Node lb = loadBalancer("lb-old", secret, null);
-        Node old = start(spec(Role.BACKEND, "old"), Credentials.of(secret, null));
+        Node old = start(spec(Role.BACKEND, "old"), TestCredentials.of(secret));
         Credentials token = Credentials.of(
                 JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60)));
         Node limited = start(spec(Role.BACKEND, "limited"), token);
@@ -175,7 +176,7 @@ class SecuredClusterTest extends ClusterTest {
         awaitMembers(4, lb, both, old, limited);
         lb.membership().close();
         awaitMembers(3, both, old, limited);
-        Node fresh = start(spec(Role.BACKEND, "fresh"), Credentials.of(next, null));
+        Node fresh = start(spec(Role.BACKEND, "fresh"), TestCredentials.of(next));
 
         // The first and the last member have no common secret, but both trust the load balancer.
         await().until(() -> both.members() == 4);
@@ -198,8 +199,8 @@ class SecuredClusterTest extends ClusterTest {
 
     /** Returns how long the merge took. */
     private Duration startSeparatelyAndMerge() throws Exception {
-        Node one = start(spec(Role.LOAD_BALANCER, "lb-1"), Credentials.of(secret, null));
-        Node two = start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null));
+        Node one = start(spec(Role.LOAD_BALANCER, "lb-1"), TestCredentials.of(secret));
+        Node two = start(spec(Role.LOAD_BALANCER, "lb-2"), TestCredentials.of(secret));
         assertThat(one.members()).isEqualTo(1);
         assertThat(two.members()).isEqualTo(1);
 
@@ -214,14 +215,14 @@ class SecuredClusterTest extends ClusterTest {
     }
 
     private Node loadBalancer(String name, ClusterSecret current, @Nullable ClusterSecret previous) throws Exception {
-        Node node = start(spec(Role.LOAD_BALANCER, name), Credentials.of(current, previous));
+        Node node = start(spec(Role.LOAD_BALANCER, name), TestCredentials.of(current, previous));
         seeds.publish(node.membership());
         return node;
     }
 
     /** What it proves to a load balancer now. */
     private Grant shown(Credentials member) throws TrustException {
-        Credentials holder = Credentials.of(secret, null);
+        Credentials holder = TestCredentials.of(secret);
         return holder.proofOf(InMemoryHandshake.between(member, holder).server().getSession())
                 .grant();
     }

@@ -7,6 +7,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.TestSize;
@@ -144,7 +145,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     private byte[] clientHello() throws Exception {
-        SSLEngine engine = Credentials.of(secret, null).clientEngine(List.of("scrimp-cluster"));
+        SSLEngine engine = TestCredentials.of(secret).clientEngine(List.of("scrimp-cluster"));
         engine.beginHandshake();
         ByteBuffer out = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
         engine.wrap(ByteBuffer.allocate(0), out);
@@ -215,7 +216,7 @@ class StrangersAttackTest extends AttackTest {
     @Tag(Part.FLOODS)
     void abandonedHandshakesDoNotPreventJoining() throws Exception {
         cluster(true);
-        Credentials own = Credentials.of(secret, null);
+        Credentials own = TestCredentials.of(secret);
         for (int i = 0; i < TestSize.of(60, 200); i++) {
             attacker(RawPeer.connect(port(lb1), own));
         }
@@ -231,7 +232,7 @@ class StrangersAttackTest extends AttackTest {
     @Tag(Part.FLOODS)
     void handshakesWithAnotherSecretDoNotPreventJoining() throws Exception {
         cluster(true);
-        Credentials others = Credentials.of(ClusterSecret.generate(), null);
+        Credentials others = TestCredentials.of(ClusterSecret.generate());
         AtomicInteger count = new AtomicInteger();
         attack(2, number -> {
             RawPeer peer = RawPeer.connect(port(lb1), others);

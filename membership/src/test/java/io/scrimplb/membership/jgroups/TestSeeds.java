@@ -72,6 +72,16 @@ final class TestSeeds implements SeedProvider {
     /** The members do not publish in these tests. The tests add the seeds themselves. */
     private static final class Store implements SeedStore {
         @Override
+        public String type() {
+            return "test";
+        }
+
+        @Override
+        public String location() {
+            return "the test";
+        }
+
+        @Override
         public SeedSnapshot read() {
             return SeedSnapshot.absent();
         }

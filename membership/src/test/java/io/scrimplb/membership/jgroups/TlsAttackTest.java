@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
-import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Part;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -47,8 +47,8 @@ class TlsAttackTest extends AttackTest {
         engines.put("TLS 1.2 with a certificate", engine(selfSigned("EC"), "TLSv1.2", "scrimp-cluster"));
         engines.put("self-signed", engine(selfSigned("EC"), "TLSv1.3", "scrimp-cluster"));
         engines.put("RSA", engine(selfSigned("RSA"), "TLSv1.3", "scrimp-cluster"));
-        engines.put("another protocol", Credentials.of(secret, null).clientEngine(List.of("h2", "http/1.1")));
-        SSLEngine silent = Credentials.of(secret, null).clientEngine(List.of("scrimp-cluster"));
+        engines.put("another protocol", TestCredentials.of(secret).clientEngine(List.of("h2", "http/1.1")));
+        SSLEngine silent = TestCredentials.of(secret).clientEngine(List.of("scrimp-cluster"));
         SSLParameters none = silent.getSSLParameters();
         none.setApplicationProtocols(new String[0]);
         silent.setSSLParameters(none);

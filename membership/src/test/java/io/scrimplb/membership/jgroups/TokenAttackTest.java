@@ -12,6 +12,7 @@ import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -84,7 +85,7 @@ class TokenAttackTest extends AttackTest {
     void idOfAnotherMemberIsRefused() throws Exception {
         RawPeer claim = attacker(RawPeer.connect(port(lb1), token));
         // The id of another key, in the role that the token allows.
-        claim.hello(Credentials.of(secret, null), Role.BACKEND, "web-1", "test");
+        claim.hello(TestCredentials.of(secret), Role.BACKEND, "web-1", "test");
 
         assertThat(claim.refusal()).isEqualTo("not-granted");
     }

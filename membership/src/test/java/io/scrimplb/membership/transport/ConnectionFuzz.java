@@ -9,6 +9,7 @@ import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -28,7 +29,7 @@ public final class ConnectionFuzz {
     private static final InetSocketAddress FROM = new InetSocketAddress(InetAddress.getLoopbackAddress(), 4_242);
 
     private static final MemberNetwork PLAIN = network(null);
-    private static final MemberNetwork SECURED = network(Credentials.of(ClusterSecret.generate(), null));
+    private static final MemberNetwork SECURED = network(TestCredentials.of(ClusterSecret.generate()));
 
     private ConnectionFuzz() {}
 

@@ -6,9 +6,9 @@ import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.SampleCertificates;
+import io.scrimplb.membership.trust.TestCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -162,7 +162,7 @@ final class FuzzSeeds {
 
     private static byte[] clientHello() {
         try {
-            SSLEngine engine = Credentials.of(ClusterSecret.generate(), null)
+            SSLEngine engine = TestCredentials.of(ClusterSecret.generate())
                     .clientEngine(List.of(ControlCodec.APPLICATION_PROTOCOL));
             engine.beginHandshake();
             ByteBuffer out = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());

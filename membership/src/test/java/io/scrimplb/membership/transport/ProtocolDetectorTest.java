@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +17,7 @@ class ProtocolDetectorTest {
     static MemberNetwork network(boolean secured) throws Exception {
         return MemberNetwork.open(
                 new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
-                secured ? Credentials.of(ClusterSecret.generate(), null) : null,
+                secured ? TestCredentials.of(ClusterSecret.generate()) : null,
                 ProtocolVersions.OWN);
     }
 

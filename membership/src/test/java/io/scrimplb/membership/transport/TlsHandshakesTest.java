@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.TestCredentials;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ final class TlsHandshakesTest {
     /** Else a stranger could fill the log with stack traces, by a wrong first message and a quick close. */
     @Test
     void aStepThatFailsAfterTheConnectionHasEndedIsNotReported() throws Exception {
-        try (TlsHandshakes handshakes = new TlsHandshakes(Credentials.of(ClusterSecret.generate(), null))) {
+        try (TlsHandshakes handshakes = new TlsHandshakes(TestCredentials.of(ClusterSecret.generate()))) {
             SslHandler tls = handshakes.server(Runnable::run);
             EmbeddedChannel channel = new EmbeddedChannel(tls);
             ChannelHandlerContext context = channel.pipeline().context(tls);

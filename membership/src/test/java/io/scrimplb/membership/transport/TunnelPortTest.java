@@ -20,6 +20,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.TestCredentials;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -106,14 +107,13 @@ final class TunnelPortTest {
     void aTunnelBelongsToTheMemberThatProvedItself() throws Exception {
         MemberNetwork backend = member(Role.BACKEND, token());
 
-        assertThat(dial(backend, accepting(Credentials.of(secret, null))))
-                .isEqualTo(MemberAddress.id(backend.address()));
+        assertThat(dial(backend, accepting(TestCredentials.of(secret)))).isEqualTo(MemberAddress.id(backend.address()));
     }
 
     /** The sweep closes the tunnels of revoked members. A member that is alone needs at least 10 seconds for six. */
     @Test
     void aTunnelWithoutAClusterConnectionIsCheckedAtTheUsualRate() throws Exception {
-        MemberNetwork loadBalancer = accepting(Credentials.of(secret, null));
+        MemberNetwork loadBalancer = accepting(TestCredentials.of(secret));
         dial(member(Role.BACKEND, token()), loadBalancer);
         CountDownLatch sweeps = new CountDownLatch(6);
 
@@ -127,29 +127,29 @@ final class TunnelPortTest {
 
     @Test
     void bothSecretsWorkWhileTheSecretChanges() throws Exception {
-        MemberNetwork backend = member(Role.BACKEND, Credentials.of(secret, null));
+        MemberNetwork backend = member(Role.BACKEND, TestCredentials.of(secret));
 
-        assertThat(dial(backend, accepting(Credentials.of(ClusterSecret.generate(), secret))))
+        assertThat(dial(backend, accepting(TestCredentials.of(ClusterSecret.generate(), secret))))
                 .isEqualTo(MemberAddress.id(backend.address()));
     }
 
     @Test
     void anotherSecretGetsNoTunnel() throws Exception {
-        MemberNetwork stranger = member(Role.BACKEND, Credentials.of(ClusterSecret.generate(), null));
+        MemberNetwork stranger = member(Role.BACKEND, TestCredentials.of(ClusterSecret.generate()));
 
-        assertThat(dial(stranger, accepting(Credentials.of(secret, null)))).startsWith("refused: the handshake failed");
+        assertThat(dial(stranger, accepting(TestCredentials.of(secret)))).startsWith("refused: the handshake failed");
         assertThat(accepted).isEmpty();
     }
 
     @Test
     void aBackendOpensNoTunnelToTheHolderOfAToken() throws Exception {
-        assertThat(dial(member(Role.BACKEND, Credentials.of(secret, null)), accepting(token())))
+        assertThat(dial(member(Role.BACKEND, TestCredentials.of(secret)), accepting(token())))
                 .isEqualTo("refused: the peer is not a load balancer of this cluster");
     }
 
     @Test
     void aMemberThatAcceptsNoTunnelsRefusesThem() throws Exception {
-        assertThat(dial(member(Role.BACKEND, token()), member(Role.BACKEND, Credentials.of(secret, null))))
+        assertThat(dial(member(Role.BACKEND, token()), member(Role.BACKEND, TestCredentials.of(secret))))
                 .startsWith("refused");
     }
 }

@@ -30,7 +30,7 @@ class HostileChainTest {
     private static final Claims CLAIMS = new Claims(List.of("*.example.com"), List.of(new PortRange(443, 443)));
     private static final JoinToken TOKEN =
             JoinToken.create(SECRET, Role.BACKEND, CLAIMS, Instant.parse("2100-01-01T00:00:00Z"));
-    private static final Credentials MEMBER = Credentials.of(SECRET, null);
+    private static final Credentials MEMBER = TestCredentials.of(SECRET);
 
     private final KeyPair key = P256.generate();
 

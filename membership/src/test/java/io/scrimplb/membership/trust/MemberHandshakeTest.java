@@ -29,8 +29,8 @@ class MemberHandshakeTest {
 
     @Test
     void membersWithTheSameSecretProveTheirIdsAndFullGrants() throws Exception {
-        Credentials client = Credentials.of(NEW, null);
-        Credentials server = Credentials.of(NEW, null);
+        Credentials client = TestCredentials.of(NEW);
+        Credentials server = TestCredentials.of(NEW);
 
         InMemoryHandshake handshake = InMemoryHandshake.between(client, server);
 
@@ -50,8 +50,7 @@ class MemberHandshakeTest {
 
     @Test
     void clientLearnsThatTheServerHasAnotherSecretAndServerGetsAnAlert() {
-        InMemoryHandshake handshake =
-                InMemoryHandshake.between(Credentials.of(NEW, null), Credentials.of(FOREIGN, null));
+        InMemoryHandshake handshake = InMemoryHandshake.between(TestCredentials.of(NEW), TestCredentials.of(FOREIGN));
 
         assertThat(handshake.clientFailure()).hasValueSatisfying(MemberHandshakeTest::isOtherSecret);
         assertThat(handshake.serverFailure())
@@ -65,33 +64,33 @@ class MemberHandshakeTest {
         String own = "correct horse battery staple";
 
         assertThat(InMemoryHandshake.between(
-                                Credentials.of(ClusterSecret.parse(own, false), null),
-                                Credentials.of(ClusterSecret.parse(own + "\n", false), null))
+                                TestCredentials.of(ClusterSecret.parse(own, false)),
+                                TestCredentials.of(ClusterSecret.parse(own + "\n", false)))
                         .succeeded())
                 .isTrue();
     }
 
     @Test
     void membersWithTwoSecretsConnectToMembersWithOneOfThem() throws Exception {
-        Credentials old = Credentials.of(OLD, null);
-        Credentials both = Credentials.of(NEW, OLD);
-        Credentials fresh = Credentials.of(NEW, null);
+        Credentials old = TestCredentials.of(OLD);
+        Credentials both = TestCredentials.of(NEW, OLD);
+        Credentials fresh = TestCredentials.of(NEW);
 
         understand(both, old);
         understand(old, both);
         understand(both, fresh);
         understand(fresh, both);
-        understand(both, Credentials.of(NEW, OLD));
-        understand(Credentials.of(OLD, FOREIGN), both);
-        understand(both, Credentials.of(FOREIGN, OLD));
+        understand(both, TestCredentials.of(NEW, OLD));
+        understand(TestCredentials.of(OLD, FOREIGN), both);
+        understand(both, TestCredentials.of(FOREIGN, OLD));
         assertThat(InMemoryHandshake.between(old, fresh).succeeded()).isFalse();
     }
 
     @Test
     void memberHasTheSameIdWithBothSecretsAndShowsWhichOneItUses() throws Exception {
-        Credentials both = Credentials.of(NEW, OLD);
-        Credentials old = Credentials.of(OLD, null);
-        Credentials fresh = Credentials.of(NEW, null);
+        Credentials both = TestCredentials.of(NEW, OLD);
+        Credentials old = TestCredentials.of(OLD);
+        Credentials fresh = TestCredentials.of(NEW);
 
         VerifiedMember toOld =
                 old.proofOf(InMemoryHandshake.between(old, both).client().getSession());
@@ -106,14 +105,14 @@ class MemberHandshakeTest {
 
     @Test
     void sameSecretTwiceGivesOneAuthority() throws Exception {
-        understand(Credentials.of(NEW, NEW), Credentials.of(NEW, null));
-        understand(Credentials.of(NEW, null), Credentials.of(NEW, NEW));
+        understand(TestCredentials.of(NEW, NEW), TestCredentials.of(NEW));
+        understand(TestCredentials.of(NEW), TestCredentials.of(NEW, NEW));
     }
 
     @Test
     void tokenProvesItsGrantInBothDirections() throws Exception {
         Credentials backend = Credentials.of(token(NEW, LATER));
-        Credentials balancer = Credentials.of(NEW, null);
+        Credentials balancer = TestCredentials.of(NEW);
 
         InMemoryHandshake asClient = understand(backend, balancer);
         InMemoryHandshake asServer = understand(balancer, backend);
@@ -145,16 +144,16 @@ class MemberHandshakeTest {
     void tokenOfThePreviousSecretWorksWhileThatIsTrusted() throws Exception {
         Credentials backend = Credentials.of(token(OLD, LATER));
 
-        understand(backend, Credentials.of(NEW, OLD));
-        understand(Credentials.of(NEW, OLD), backend);
-        assertThat(InMemoryHandshake.between(backend, Credentials.of(NEW, null)).succeeded())
+        understand(backend, TestCredentials.of(NEW, OLD));
+        understand(TestCredentials.of(NEW, OLD), backend);
+        assertThat(InMemoryHandshake.between(backend, TestCredentials.of(NEW)).succeeded())
                 .isFalse();
     }
 
     @Test
     void tokenOfAnotherClusterIsRefusedByTheClient() {
         Credentials stranger = Credentials.of(token(FOREIGN, LATER));
-        Credentials balancer = Credentials.of(NEW, null);
+        Credentials balancer = TestCredentials.of(NEW);
 
         assertThat(InMemoryHandshake.between(stranger, balancer).clientFailure())
                 .hasValueSatisfying(MemberHandshakeTest::isOtherSecret);
@@ -166,7 +165,7 @@ class MemberHandshakeTest {
     void expiredTokenShowsItsExpiry() throws Exception {
         Instant past = Instant.parse("2001-01-01T00:00:00Z");
         Credentials backend = Credentials.of(token(NEW, past));
-        Credentials balancer = Credentials.of(NEW, null);
+        Credentials balancer = TestCredentials.of(NEW);
 
         Grant grant = balancer.proofOf(understand(backend, balancer).server().getSession())
                 .grant();
@@ -179,7 +178,7 @@ class MemberHandshakeTest {
     @Test
     void signedCertificateKeepsIdRoleAndClaimsAndDoesNotExpire() throws Exception {
         Credentials backend = Credentials.of(token(OLD, LATER));
-        Credentials balancer = Credentials.of(NEW, OLD);
+        Credentials balancer = TestCredentials.of(NEW, OLD);
         VerifiedMember before =
                 balancer.proofOf(understand(backend, balancer).server().getSession());
 
@@ -191,13 +190,13 @@ class MemberHandshakeTest {
         assertThat(after.grant()).isEqualTo(new Grant(Optional.of(Role.BACKEND), CLAIMS, Optional.empty()));
         understand(balancer, backend);
         understand(backend, Credentials.of(token(OLD, LATER)));
-        understand(backend, Credentials.of(OLD, null));
+        understand(backend, TestCredentials.of(OLD));
     }
 
     @Test
     void foreignAndMalformedCertificatesAreNotAdopted() throws Exception {
-        Credentials balancer = Credentials.of(NEW, null);
-        Credentials stranger = Credentials.of(FOREIGN, null);
+        Credentials balancer = TestCredentials.of(NEW);
+        Credentials stranger = TestCredentials.of(FOREIGN);
         Credentials backend = Credentials.of(token(NEW, LATER));
         Credentials other = Credentials.of(token(NEW, LATER));
         VerifiedMember ofOther =
@@ -224,7 +223,7 @@ class MemberHandshakeTest {
 
     @Test
     void onlyMembersWithTheSecretSignCertificatesAndOnlyForMembersWithTokens() throws Exception {
-        Credentials balancer = Credentials.of(NEW, null);
+        Credentials balancer = TestCredentials.of(NEW);
         Credentials backend = Credentials.of(token(NEW, LATER));
         InMemoryHandshake handshake = understand(backend, balancer);
         VerifiedMember ofBackend = balancer.proofOf(handshake.server().getSession());
@@ -238,8 +237,8 @@ class MemberHandshakeTest {
 
     @Test
     void connectionWithoutACommonProtocolIsRefused() {
-        Credentials one = Credentials.of(NEW, null);
-        Credentials other = Credentials.of(NEW, null);
+        Credentials one = TestCredentials.of(NEW);
+        Credentials other = TestCredentials.of(NEW);
 
         assertThat(InMemoryHandshake.between(one.clientEngine(List.of("a")), other.serverEngine(List.of("b")))
                         .succeeded())
@@ -254,11 +253,11 @@ class MemberHandshakeTest {
 
     @Test
     void serversFirstCommonProtocolIsChosen() {
-        Credentials one = Credentials.of(NEW, null);
+        Credentials one = TestCredentials.of(NEW);
 
         InMemoryHandshake handshake = InMemoryHandshake.between(
                 one.clientEngine(List.of("c", "b", "a")),
-                Credentials.of(NEW, null).serverEngine(List.of("x", "a", "b")));
+                TestCredentials.of(NEW).serverEngine(List.of("x", "a", "b")));
 
         assertThat(handshake.client().getApplicationProtocol()).isEqualTo("a");
         assertThat(handshake.server().getApplicationProtocol()).isEqualTo("a");
@@ -266,8 +265,8 @@ class MemberHandshakeTest {
 
     @Test
     void olderTlsVersionsAreRefusedByBothSides() {
-        Credentials one = Credentials.of(NEW, null);
-        Credentials other = Credentials.of(NEW, null);
+        Credentials one = TestCredentials.of(NEW);
+        Credentials other = TestCredentials.of(NEW);
         InMemoryHandshake toServer =
                 InMemoryHandshake.between(oldClientOf(one), other.serverEngine(InMemoryHandshake.PROTOCOLS));
         InMemoryHandshake toOldServer =

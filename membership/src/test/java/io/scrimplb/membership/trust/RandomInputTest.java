@@ -77,7 +77,7 @@ class RandomInputTest {
     @Test
     void onlySignedCertificatesAreAdopted() throws Exception {
         Credentials backend = Credentials.of(TOKEN);
-        Credentials balancer = Credentials.of(SECRET, null);
+        Credentials balancer = TestCredentials.of(SECRET);
         VerifiedMember proof = balancer.proofOf(
                 InMemoryHandshake.between(backend, balancer).server().getSession());
         byte[] right = balancer.certify(proof);

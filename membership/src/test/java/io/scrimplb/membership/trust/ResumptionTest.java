@@ -14,7 +14,7 @@ class ResumptionTest {
     void clientThatTriesToResumeIsVerifiedEachTime() throws Exception {
         KeyPair key = P256.generate();
         RogueEndpoint client = new RogueEndpoint(key.getPrivate(), member(key));
-        Credentials server = Credentials.of(SECRET, null);
+        Credentials server = TestCredentials.of(SECRET);
 
         for (int i = 1; i <= 3; i++) {
             InMemoryHandshake handshake =
@@ -33,7 +33,7 @@ class ResumptionTest {
     void serverThatOffersToResumeIsVerifiedEachTime() throws Exception {
         KeyPair key = P256.generate();
         RogueEndpoint server = new RogueEndpoint(key.getPrivate(), member(key));
-        Credentials client = Credentials.of(SECRET, null);
+        Credentials client = TestCredentials.of(SECRET);
 
         for (int i = 1; i <= 3; i++) {
             InMemoryHandshake handshake =
@@ -51,7 +51,7 @@ class ResumptionTest {
         KeyPair key = P256.generate();
         RogueEndpoint client = new RogueEndpoint(key.getPrivate(), member(key));
         RogueEndpoint elsewhere = new RogueEndpoint(key.getPrivate(), member(key));
-        Credentials server = Credentials.of(SECRET, null);
+        Credentials server = TestCredentials.of(SECRET);
         assertThat(InMemoryHandshake.between(client.client(), elsewhere.server())
                         .succeeded())
                 .isTrue();

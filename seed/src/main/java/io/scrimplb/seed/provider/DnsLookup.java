@@ -3,19 +3,16 @@ package io.scrimplb.seed.provider;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Hashtable;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.naming.Context;
 import javax.naming.NameNotFoundException;
-import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.directory.Attributes;
@@ -25,22 +22,12 @@ import javax.naming.directory.InitialDirContext;
  * Looks up DNS records with the JDK's DNS client. For addresses it can also ask the operating system, which reads the
  * hosts file and applies search domains.
  */
-final class DnsLookup {
+record DnsLookup(String servers, boolean askSystem, Duration initialTimeout) {
     /** Timeout for the first attempt. The two retries wait 2 s and 4 s. */
     private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final String ATTEMPTS = "3";
     private static final long SYSTEM_TIMEOUT_SECONDS = 5;
-
-    private final String servers;
-    private final boolean askSystem;
-    private final Duration initialTimeout;
-
-    private DnsLookup(String servers, boolean askSystem, Duration initialTimeout) {
-        this.initialTimeout = initialTimeout;
-        this.servers = servers;
-        this.askSystem = askSystem;
-    }
 
     /** Returns a lookup that uses this machine's name servers and the operating system's resolver. */
     static DnsLookup system() {
@@ -73,14 +60,11 @@ final class DnsLookup {
             if (attribute == null) {
                 return List.of();
             }
-            List<String> records = new ArrayList<>();
-            NamingEnumeration<?> values = attribute.getAll();
-            while (values.hasMore()) {
-                records.add(String.valueOf(values.next()));
-            }
             // Name servers shuffle their answers. Sorting keeps the log stable.
-            Collections.sort(records);
-            return records;
+            return Collections.list(attribute.getAll()).stream()
+                    .map(String::valueOf)
+                    .sorted()
+                    .toList();
         } catch (NameNotFoundException e) {
             return List.of();
         } finally {
@@ -93,16 +77,12 @@ final class DnsLookup {
         if (!askSystem) {
             return List.of();
         }
-        CompletableFuture<Optional<InetAddress[]>> answer = new CompletableFuture<>();
+        CompletableFuture<List<String>> answer = new CompletableFuture<>();
         Thread asking = new Thread(() -> answer.complete(byName(name)), "scrimp-seed-dns");
         asking.setDaemon(true);
         asking.start();
         try {
-            return answer.get(SYSTEM_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .map(found -> Arrays.stream(found)
-                            .map(InetAddress::getHostAddress)
-                            .toList())
-                    .orElse(List.of());
+            return answer.get(SYSTEM_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return List.of();
@@ -111,11 +91,13 @@ final class DnsLookup {
         }
     }
 
-    private static Optional<InetAddress[]> byName(String name) {
+    private static List<String> byName(String name) {
         try {
-            return Optional.of(InetAddress.getAllByName(name));
+            return Arrays.stream(InetAddress.getAllByName(name))
+                    .map(InetAddress::getHostAddress)
+                    .toList();
         } catch (UnknownHostException | RuntimeException e) {
-            return Optional.empty();
+            return List.of();
         }
     }
 }

@@ -3,7 +3,6 @@ package io.scrimplb.seed.provider;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.seed.ProviderConfig;
-import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
@@ -24,8 +23,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -38,7 +35,7 @@ import java.util.UUID;
  * <p>On file systems without working locks, simultaneous writes can lose an address. The address reappears the next
  * time its load balancer publishes it.
  */
-final class FileSeedProvider implements SeedProvider, SeedStore {
+final class FileSeedProvider implements SeedStore {
     static final String DEFAULT_NAME = "scrimplb.json";
 
     private final Path configured;
@@ -71,16 +68,6 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
     @Override
     public String location() {
         return "file " + configured;
-    }
-
-    @Override
-    public List<Seed> seeds() throws SeedException {
-        return read().seeds().seeds();
-    }
-
-    @Override
-    public Optional<SeedStore> store() {
-        return Optional.of(this);
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.scrimplb.seed.provider;
 
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.ProviderConfig;
-import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
@@ -14,14 +13,13 @@ import io.scrimplb.seed.SeedVersion;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
-import java.util.List;
 import java.util.Optional;
 
 /**
  * Reads the seed object from a URL with GET, and writes it with PUT if the configuration allows that. Writes are
  * conditional on the ETag. If the server sends no ETag, the last writer wins.
  */
-final class HttpSeedProvider implements SeedProvider, SeedStore {
+final class HttpSeedProvider implements SeedStore {
     private final URI url;
     private final Optional<String> token;
     private final boolean writable;
@@ -69,11 +67,6 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
     }
 
     @Override
-    public List<Seed> seeds() throws SeedException {
-        return read().seeds().seeds();
-    }
-
-    @Override
     public Optional<SeedStore> store() {
         return writable ? Optional.of(this) : Optional.empty();
     }
@@ -101,11 +94,7 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
         HttpRequest.Builder request = request()
                 .header("Content-Type", "application/json")
                 .PUT(HttpRequest.BodyPublishers.ofByteArray(seeds.toJson()));
-        if (version instanceof SeedVersion.Tagged tagged) {
-            request.header("If-Match", tagged.tag());
-        } else if (version instanceof SeedVersion.Absent) {
-            request.header("If-None-Match", "*");
-        }
+        version.conditions().forEach(request::header);
         BoundedHttpClient.Reply reply = send("PUT", request);
         if (reply.status() == 412 || reply.status() == 409) {
             throw new SeedConflictException("another member changed " + location() + " at the same time");

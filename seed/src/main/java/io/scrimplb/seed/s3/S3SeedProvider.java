@@ -3,7 +3,6 @@ package io.scrimplb.seed.s3;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.ProviderConfig;
-import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
@@ -15,9 +14,7 @@ import io.scrimplb.seed.SeedVersion;
 import io.scrimplb.seed.s3.CredentialsChain.Credentials;
 import java.io.IOException;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>If the service does not support conditional writes (status 501), plain writes are used instead. A race can then
  * drop a load balancer from the list until its next update.
  */
-public final class S3SeedProvider implements SeedProvider, SeedStore {
+public final class S3SeedProvider implements SeedStore {
     private static final Logger log = LoggerFactory.getLogger(S3SeedProvider.class);
     private static final byte[] NO_BODY = {};
 
@@ -69,16 +66,6 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
     @Override
     public boolean isRemote() {
         return true;
-    }
-
-    @Override
-    public List<Seed> seeds() throws SeedException {
-        return read().seeds().seeds();
-    }
-
-    @Override
-    public Optional<SeedStore> store() {
-        return Optional.of(this);
     }
 
     @Override
@@ -135,13 +122,9 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
     }
 
     private BoundedHttpClient.Reply put(byte[] body, SeedVersion version, Credentials as) throws SeedException {
-        Map<String, String> headers = new LinkedHashMap<>();
+        Map<String, String> headers = new LinkedHashMap<>(version.conditions());
         headers.put("Content-Type", "application/json");
-        if (version instanceof SeedVersion.Tagged tagged) {
-            headers.put("If-Match", tagged.tag());
-        } else if (version instanceof SeedVersion.Absent) {
-            headers.put("If-None-Match", "*");
-        }
+
         return send("PUT", headers, body, as);
     }
 

@@ -1,20 +1,16 @@
 package io.scrimplb.seed.s3;
 
-import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
-import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.seed.SeedVersion;
-import java.util.List;
-import java.util.Optional;
 
 /**
  * Lets one write happen at a time. The test's server needs this, because it checks If-Match and writes in two steps,
  * where S3 does both in one. Reads still overlap with writes, so conflicts do occur.
  */
-record SerialisedWrites(S3SeedProvider s3, Object turn) implements SeedProvider, SeedStore {
+record SerialisedWrites(S3SeedProvider s3, Object turn) implements SeedStore {
     @Override
     public String type() {
         return s3.type();
@@ -23,16 +19,6 @@ record SerialisedWrites(S3SeedProvider s3, Object turn) implements SeedProvider,
     @Override
     public String location() {
         return s3.location();
-    }
-
-    @Override
-    public List<Seed> seeds() throws SeedException {
-        return s3.seeds();
-    }
-
-    @Override
-    public Optional<SeedStore> store() {
-        return Optional.of(this);
     }
 
     @Override

@@ -32,23 +32,11 @@ public record ApplicationOptions(
         compatibleWith = List.copyOf(compatibleWith);
     }
 
-    public ApplicationOptions withBackendTls(@Nullable BackendTls backendTls) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
-    }
-
-    public ApplicationOptions withProxyProtocol(@Nullable ProxyProtocol proxyProtocol) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
-    }
-
     public ApplicationOptions withHsts(@Nullable Hsts hsts) {
         return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withSettings(SettingsLayer settings) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
-    }
-
-    public ApplicationOptions withCompatibleWith(List<String> compatibleWith) {
         return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 

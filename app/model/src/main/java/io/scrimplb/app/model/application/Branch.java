@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Member;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -36,12 +35,7 @@ public record Branch(
          * this state does not cause a failover to another version.
          */
         DOUBTED,
-        STOPPED;
-
-        /** Returns the name used in announcements. */
-        public String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        STOPPED
     }
 
     public static final int MAX_LEVELS = 16;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
@@ -51,11 +52,15 @@ class TlsSchemaTest {
                 + " \"hsts\": {\"max-age\": \"365d\", \"include-subdomains\": true}");
 
         assertThat(options)
-                .isEqualTo(ApplicationOptions.NONE
-                        .withBackendTls(new ApplicationOptions.BackendTls(
-                                TestCertificateAuthority.pem(AUTHORITY.certificate()), "inner.example.com", false))
-                        .withProxyProtocol(ApplicationOptions.ProxyProtocol.V2)
-                        .withHsts(new ApplicationOptions.Hsts(365L * 24 * 3600, true)));
+                .isEqualTo(new ApplicationOptions(
+                        new ApplicationOptions.BackendTls(
+                                TestCertificateAuthority.pem(AUTHORITY.certificate()), "inner.example.com", false),
+                        ApplicationOptions.ProxyProtocol.V2,
+                        new ApplicationOptions.Hsts(365L * 24 * 3600, true),
+                        SettingsLayer.NONE,
+                        List.of(),
+                        null,
+                        ""));
         assertThat(application("\"protocol\": \"https\", \"backend-tls\": {\"ca\": \"" + ca + "\"}")
                         .load()
                         .config()

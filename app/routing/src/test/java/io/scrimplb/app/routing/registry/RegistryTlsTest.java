@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationOptions.BackendTls;
 import io.scrimplb.app.model.application.ApplicationOptions.Hsts;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.certificates.CertificateEntry;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.CertificateSource;
@@ -134,7 +135,10 @@ class RegistryTlsTest {
     }
 
     private static Application https(String name, BackendTls tls, String... domains) {
-        return with(http(name, domains), ApplicationProtocol.HTTPS, ApplicationOptions.NONE.withBackendTls(tls));
+        return with(
+                http(name, domains),
+                ApplicationProtocol.HTTPS,
+                new ApplicationOptions(tls, null, null, SettingsLayer.NONE, List.of(), null, ""));
     }
 
     @Test
@@ -323,14 +327,8 @@ class RegistryTlsTest {
         cluster.backend(
                 "web",
                 with(http("grpc", "g.test"), ApplicationProtocol.H2C, ApplicationOptions.NONE),
-                with(
-                        http("old", "o.test"),
-                        ApplicationProtocol.HTTP,
-                        ApplicationOptions.NONE.withProxyProtocol(ApplicationOptions.ProxyProtocol.V1)),
-                with(
-                        tcp("db", 8500),
-                        ApplicationProtocol.TCP,
-                        ApplicationOptions.NONE.withProxyProtocol(ApplicationOptions.ProxyProtocol.V2)));
+                with(http("old", "o.test"), ApplicationProtocol.HTTP, sending(ApplicationOptions.ProxyProtocol.V1)),
+                with(tcp("db", 8500), ApplicationProtocol.TCP, sending(ApplicationOptions.ProxyProtocol.V2)));
         assertThat(upstream("grpc").connection()).isEqualTo(ConnectionSpec.of(EndpointProtocol.H2C));
         assertThat(upstream("old").connection())
                 .isEqualTo(new ConnectionSpec(EndpointProtocol.HTTP, EndpointTlsSpec.DEFAULT, ProxyProtocol.V1));
@@ -425,5 +423,9 @@ class RegistryTlsTest {
         assertThat(cluster.routes())
                 .filteredOn(route -> route.startsWith("443 "))
                 .containsExactlyInAnyOrder("443 a.apps.lan /api api", "443 nas.lan / all");
+    }
+
+    private static ApplicationOptions sending(ApplicationOptions.ProxyProtocol version) {
+        return new ApplicationOptions(null, version, null, SettingsLayer.NONE, List.of(), null, "");
     }
 }

@@ -242,8 +242,7 @@ class RegistryVersionsTest {
                 .withDomains(List.of("catalog.test"))
                 .withPort(3000)
                 .withVersion(version)
-                .withOptions(ApplicationOptions.NONE
-                        .withSettings(TestSettings.of(settings))
-                        .withCompatibleWith(List.of(compatibleWith)));
+                .withOptions(new ApplicationOptions(
+                        null, null, null, TestSettings.of(settings), List.of(compatibleWith), null, ""));
     }
 }

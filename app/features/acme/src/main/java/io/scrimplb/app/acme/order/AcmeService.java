@@ -287,10 +287,6 @@ public final class AcmeService implements Feature {
     }
 
     /** Stops this service, so that another load balancer takes over the certificate orders. */
-    @Override
-    public void leave() {
-        close();
-    }
 
     /**
      * Stops the service and interrupts its certificate orders. The orders can be resumed after a restart or by another

@@ -19,21 +19,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The program receives no secrets. VALUE is public, and all {@code SCRIMP_*} environment variables are removed.
  */
-final class DnsHook implements DnsSolver {
+record DnsHook(Path program, Duration longest) implements DnsSolver {
     private static final Logger log = LoggerFactory.getLogger(DnsHook.class);
     /** Timeout for the hook, long enough for a record to reach all name servers of a zone. */
     static final Duration LONGEST = Duration.ofMinutes(5);
 
-    private final Path program;
-    private final Duration longest;
-
     DnsHook(Path program) {
         this(program, LONGEST);
-    }
-
-    DnsHook(Path program, Duration longest) {
-        this.program = program;
-        this.longest = longest;
     }
 
     /**
@@ -45,27 +37,18 @@ final class DnsHook implements DnsSolver {
         return new Proof() {
             @Override
             public void present() throws IOException, InterruptedException {
-                DnsHook.this.present(name, value);
+                run("present", name, value);
             }
 
             @Override
             public void cleanup() throws InterruptedException {
-                DnsHook.this.cleanup(name, value);
+                try {
+                    run("cleanup", name, value);
+                } catch (IOException e) { // A leftover record is harmless.
+                    log.warn("{}", e.getMessage());
+                }
             }
         };
-    }
-
-    void present(String name, String value) throws IOException, InterruptedException {
-        run("present", name, value);
-    }
-
-    /** Removes the record. Failures are only logged, because a leftover record is harmless. */
-    void cleanup(String name, String value) throws InterruptedException {
-        try {
-            run("cleanup", name, value);
-        } catch (IOException e) {
-            log.warn("{}", e.getMessage());
-        }
     }
 
     private void run(String action, String name, String value) throws IOException, InterruptedException {

@@ -6,12 +6,12 @@ import io.scrimplb.app.platform.certificates.Pem;
 import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.platform.certificates.PrivateKeys;
 import io.scrimplb.io.Sha256;
+import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
@@ -51,11 +51,7 @@ final class IssuedCertificate {
         this.host = host;
         this.chain = List.copyOf(chain);
         this.key = key;
-        try {
-            this.fingerprint = Sha256.hash(chain.get(0).getEncoded());
-        } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("cannot encode a parsed certificate", e);
-        }
+        this.fingerprint = Sha256.hash(CertificateWriter.der(chain.get(0)));
         this.shortName =
                 Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(fingerprint, SHORT_BYTES));
     }

@@ -22,8 +22,8 @@ class DnsHookTest {
         Path said = directory.resolve("said");
         DnsHook hook = new DnsHook(script("echo \"$@\" >>" + said), PATIENCE);
 
-        hook.present("_acme-challenge.example.com", "abc");
-        hook.cleanup("_acme-challenge.example.com", "abc");
+        hook.prepare("_acme-challenge.example.com", "abc", zone -> true).present();
+        hook.prepare("_acme-challenge.example.com", "abc", zone -> true).cleanup();
 
         assertThat(Files.readString(said))
                 .isEqualTo("present _acme-challenge.example.com abc\ncleanup _acme-challenge.example.com abc\n");
@@ -33,17 +33,18 @@ class DnsHookTest {
     void aFailureQuotesTheOutputOnOneLine() throws Exception {
         DnsHook hook = new DnsHook(script("echo no such zone; echo really >&2; exit 3"), PATIENCE);
 
-        assertThatThrownBy(() -> hook.present("_acme-challenge.example.com", "abc"))
+        assertThatThrownBy(() -> hook.prepare("_acme-challenge.example.com", "abc", zone -> true)
+                        .present())
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("exited with status 3: no such zone really");
-        hook.cleanup("_acme-challenge.example.com", "abc");
+        hook.prepare("_acme-challenge.example.com", "abc", zone -> true).cleanup();
     }
 
     @Test
     void aProgramThatHangsIsKilled() throws Exception {
         DnsHook hook = new DnsHook(script("sleep " + NEVER.toSeconds()), Duration.ofMillis(300));
 
-        assertThatThrownBy(() -> hook.present("x", "y"))
+        assertThatThrownBy(() -> hook.prepare("x", "y", zone -> true).present())
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("did not finish within");
     }
@@ -52,7 +53,7 @@ class DnsHookTest {
     void longOutputIsReadAndCutOff() throws Exception {
         DnsHook hook = new DnsHook(script("head -c 3000000 /dev/zero | tr '\\0' x; exit 1"), PATIENCE);
 
-        assertThatThrownBy(() -> hook.present("x", "y"))
+        assertThatThrownBy(() -> hook.prepare("x", "y", zone -> true).present())
                 .isInstanceOf(IOException.class)
                 .satisfies(fault -> assertThat(fault.getMessage().length()).isLessThan(1_000));
     }
@@ -61,7 +62,7 @@ class DnsHookTest {
     void aMissingProgramIsNamed() {
         DnsHook hook = new DnsHook(directory.resolve("missing"));
 
-        assertThatThrownBy(() -> hook.present("x", "y"))
+        assertThatThrownBy(() -> hook.prepare("x", "y", zone -> true).present())
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("missing cannot be started");
     }
