@@ -3,7 +3,6 @@ package io.scrimplb.seed.s3;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.ProviderConfig;
-import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
@@ -12,12 +11,10 @@ import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.seed.SeedVersion;
+import io.scrimplb.seed.s3.CredentialsChain.Credentials;
 import java.io.IOException;
-import java.time.Clock;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>If the service does not support conditional writes (status 501), plain writes are used instead. A race can then
  * drop a load balancer from the list until its next update.
  */
-public final class S3SeedProvider implements SeedProvider, SeedStore {
+public final class S3SeedProvider implements SeedStore {
     private static final Logger log = LoggerFactory.getLogger(S3SeedProvider.class);
     private static final byte[] NO_BODY = {};
 
@@ -50,10 +47,9 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
      * path-style}.
      */
     public static SeedProvider create(ProviderConfig config) throws SeedConfigException {
-        Environment environment = Environment.system();
         return new S3SeedProvider(
-                S3Location.from(config, environment),
-                new CachedCredentials(new CredentialsChain(environment)::find, Clock.systemUTC()),
+                S3Location.from(config, Environment.system()),
+                new CredentialsChain()::find,
                 BoundedHttpClient.remote());
     }
 
@@ -73,18 +69,8 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
     }
 
     @Override
-    public List<Seed> seeds() throws SeedException {
-        return read().seeds().seeds();
-    }
-
-    @Override
-    public Optional<SeedStore> store() {
-        return Optional.of(this);
-    }
-
-    @Override
     public SeedSnapshot read() throws SeedException {
-        AwsCredentials as = resolve();
+        Credentials as = resolve();
         BoundedHttpClient.Reply reply = send("GET", Map.of(), NO_BODY, as);
         if (reply.status() == 404 && !S3Failures.code(reply).equals("NoSuchBucket")) {
             return SeedSnapshot.absent();
@@ -100,7 +86,7 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
     @Override
     public void write(SeedSet seeds, SeedVersion version) throws SeedException {
         byte[] body = seeds.toJson();
-        AwsCredentials as = resolve();
+        Credentials as = resolve();
         BoundedHttpClient.Reply reply = put(body, conditional ? version : new SeedVersion.Untagged(), as);
         if (reply.status() == 501 && conditional && !(version instanceof SeedVersion.Untagged)) {
             BoundedHttpClient.Reply plain = put(body, new SeedVersion.Untagged(), as);
@@ -135,35 +121,28 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
         }
     }
 
-    private BoundedHttpClient.Reply put(byte[] body, SeedVersion version, AwsCredentials as) throws SeedException {
-        Map<String, String> headers = new LinkedHashMap<>();
+    private BoundedHttpClient.Reply put(byte[] body, SeedVersion version, Credentials as) throws SeedException {
+        Map<String, String> headers = new LinkedHashMap<>(version.conditions());
         headers.put("Content-Type", "application/json");
-        if (version instanceof SeedVersion.Tagged tagged) {
-            headers.put("If-Match", tagged.tag());
-        } else if (version instanceof SeedVersion.Absent) {
-            headers.put("If-None-Match", "*");
-        }
+
         return send("PUT", headers, body, as);
     }
 
-    private BoundedHttpClient.Reply send(String method, Map<String, String> headers, byte[] body, AwsCredentials as)
+    private BoundedHttpClient.Reply send(String method, Map<String, String> headers, byte[] body, Credentials as)
             throws SeedException {
         try {
-            return http.send(requests.signed(method, where.object(), headers, body, as));
+            return http.send(requests.signed(method, where.object(), headers, body, as.identity()));
         } catch (IOException e) {
             throw new SeedException(
                     where + " at " + where.object().getRawAuthority() + " cannot be reached: " + e.getMessage(), e);
         }
     }
 
-    private AwsCredentials resolve() throws SeedException {
-        Optional<AwsCredentials> found;
+    private Credentials resolve() throws SeedException {
         try {
-            found = credentials.find();
+            return credentials.find();
         } catch (SeedException e) {
             throw new SeedException("no credentials for " + where + ": " + e.getMessage(), e);
         }
-        return found.orElseThrow(() -> new SeedException("no credentials for " + where
-                + ": set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the instance a role"));
     }
 }
