@@ -2,9 +2,6 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,24 +59,5 @@ public record LogQuery(
                                 client != null && clients ? IpLiteral.toText(client) : null)
                         .anyMatch(text ->
                                 text != null && text.toLowerCase(Locale.ROOT).contains(filter));
-    }
-
-    /** Encodes this query for sending to other load balancers. */
-    public String encode() {
-        return scope + " " + limit + " " + withinSeconds + " " + statusClass + " "
-                + URLEncoder.encode(filter, StandardCharsets.UTF_8) + " " + clients + " " + application;
-    }
-
-    /** Parses the output of {@link #encode}. */
-    public static LogQuery parse(String text) {
-        String[] words = text.split(" ", 7);
-        return new LogQuery(
-                words[6],
-                Scope.valueOf(words[0]),
-                Integer.parseInt(words[1]),
-                Integer.parseInt(words[2]),
-                Integer.parseInt(words[3]),
-                URLDecoder.decode(words[4], StandardCharsets.UTF_8),
-                Boolean.parseBoolean(words[5]));
     }
 }

@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ public record FleetResources(FleetView fleet, Overview overview, Predicate<Strin
                 status.isEmpty() ? 0 : status.charAt(0) - '0',
                 Readings.text(request, "filter").strip(),
                 request.caller().access() == Access.OPERATE);
-        return fleet.read(FleetPart.LOG, query.encode());
+        return fleet.read(FleetPart.LOG, Json.text(query));
     }
 
     private static Instant since(AdminRequest request) throws RequestRefusedException {
@@ -140,7 +141,7 @@ public record FleetResources(FleetView fleet, Overview overview, Predicate<Strin
                 since(request),
                 Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
                 Readings.text(request, "object"));
-        ObjectNode answer = fleet.read(FleetPart.EVENTS, query.text()).deepCopy();
+        ObjectNode answer = fleet.read(FleetPart.EVENTS, Json.text(query)).deepCopy();
         for (JsonNode event : answer.path(FleetPart.EVENTS.label())) {
             if (isCurrent.test(event.path("revision").asText())) {
                 ((ObjectNode) event).put("undo", true);

@@ -11,6 +11,7 @@ import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
 
@@ -32,13 +33,14 @@ public record HistoryResources(FleetView fleet) {
         Scope scope =
                 !application.isEmpty() ? Scope.APPLICATION : loadBalancer.isEmpty() ? Scope.FLEET : Scope.LOAD_BALANCER;
         var query = new HistoryQuery(Readings.span(request, "15m"), scope, application + loadBalancer);
-        ObjectNode answer = fleet.read(FleetPart.HISTORY, query.text()).deepCopy();
+        ObjectNode answer = fleet.read(FleetPart.HISTORY, Json.text(query)).deepCopy();
         answer.setAll((ObjectNode) answer.remove(FleetPart.HISTORY.label()).path(0));
         var marks = new EventQuery(
                 Instant.parse(answer.path("start").asText()),
                 MAX_MARKS,
                 application.isEmpty() ? "" : Subject.application(application).toString());
-        return answer.set("marks", fleet.read(FleetPart.EVENTS, marks.text()).path(FleetPart.EVENTS.label()));
+        return answer.set(
+                "marks", fleet.read(FleetPart.EVENTS, Json.text(marks)).path(FleetPart.EVENTS.label()));
     }
 
     private JsonNode usage(AdminRequest request) throws RequestRefusedException {

@@ -148,13 +148,8 @@ public final class EventLog {
         return left;
     }
 
-    /**
-     * Returns the events that match a query, oldest first.
-     *
-     * @param query a query in the format of {@link EventQuery#parse}
-     */
-    synchronized ArrayNode since(String query) {
-        EventQuery wanted = EventQuery.parse(query);
+    /** Returns the events that match a query, oldest first. */
+    synchronized ArrayNode since(EventQuery wanted) {
         var unused = now();
         List<Entry> found = entries.stream()
                 .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.target()))

@@ -32,15 +32,15 @@ final class EventMerge {
      * <p>Suppose that two load balancers log the same event, at 11:59:59 and 12:00:01. A query starting at 12:00:00
      * would see only the duplicate and mistake it for a new event.
      */
-    static String from(String query) {
-        return EventQuery.parse(query).shifted(SAME.negated()).text();
+    static EventQuery widened(EventQuery query) {
+        return new EventQuery(query.since().minus(SAME), query.limit(), query.object());
     }
 
     /**
      * Merges the events that match a query, and returns them oldest first. Each merged event lists the load balancers
      * that reported it.
      */
-    static List<Merged> merge(Map<String, ArrayNode> byName, String query) {
+    static List<Merged> merge(Map<String, ArrayNode> byName, EventQuery wanted) {
         List<Seen> all = new ArrayList<>();
         byName.forEach((name, events) ->
                 Entries.read(events, EventLog.Listed.class).forEach(event -> all.add(new Seen(name, event))));
@@ -59,7 +59,7 @@ final class EventMerge {
                 merged.add(added);
             }
         }
-        EventQuery wanted = EventQuery.parse(query);
+
         merged.removeIf(entry -> !entry.event.time().isAfter(wanted.since()));
         return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
     }

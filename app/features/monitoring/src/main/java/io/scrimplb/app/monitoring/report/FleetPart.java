@@ -15,7 +15,7 @@ public enum FleetPart {
     CERTIFICATES,
     SEEDS,
     PROBLEMS,
-    /** Recent events. The argument is an {@link EventQuery}, a timestamp or empty. */
+    /** Recent events. The argument is an {@link EventQuery}. */
     EVENTS,
     /** Recent requests that failed or were slow. */
     REQUESTS,

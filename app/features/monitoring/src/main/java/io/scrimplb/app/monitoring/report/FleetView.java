@@ -120,11 +120,11 @@ public final class FleetView implements Feature {
                 Entries.write(Stream.of(local.balancerStatus(sendsAlerts.getAsBoolean())));
             case ROUTES -> Entries.write(local.routes(argument));
             case CERTIFICATES -> Entries.write(local.certificates());
-            case EVENTS -> events.since(argument);
+            case EVENTS -> events.since(Json.read(argument, EventQuery.class));
             case REQUESTS -> Entries.write(local.requests(argument));
-            case LOG -> Entries.write(local.log(LogQuery.parse(argument)));
-            case HISTORY -> Entries.write(history.read(HistoryQuery.parse(argument)).stream());
-            case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
+            case LOG -> Entries.write(local.log(Json.read(argument, LogQuery.class)));
+            case HISTORY -> Entries.write(history.read(Json.read(argument, HistoryQuery.class)).stream());
+            case OVERVIEW -> usage.overview(Json.read(argument, OverviewQuery.class));
             case USAGE -> usage.days(argument);
         };
     }
@@ -180,8 +180,8 @@ public final class FleetView implements Feature {
     /**
      * Queries the cluster for one kind of data.
      *
-     * @param argument a filter whose meaning depends on {@code part}, such as an application name or a start time;
-     *     empty for no filter
+     * @param argument a filter whose meaning depends on {@code part}, such as an application name or a query in
+     *     JSON; empty for no filter
      * @return the result as a JSON object. It is cached and must not be modified
      */
     public ObjectNode read(FleetPart part, String argument) {
@@ -234,7 +234,11 @@ public final class FleetView implements Feature {
     private ObjectNode query(FleetPart part, String argument) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         List<Member> members = peers.view().map(PeerView::others).orElse(List.of());
-        Map<String, ArrayNode> answers = askAll(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
+        Map<String, ArrayNode> answers = askAll(
+                part,
+                part == FleetPart.EVENTS
+                        ? Json.text(EventMerge.widened(Json.read(argument, EventQuery.class)))
+                        : argument);
 
         List<Member> silent = members.stream()
                 .filter(member -> !answers.containsKey(member.id()))
@@ -259,11 +263,13 @@ public final class FleetView implements Feature {
         switch (part) {
             case APPLICATIONS -> list.addAll(Entries.write(ApplicationMerge.merge(byName)));
             case LOAD_BALANCERS -> loadBalancers(byName, list);
-            case EVENTS -> list.addAll(Entries.write(EventMerge.merge(byName, argument).stream()));
+            case EVENTS ->
+                list.addAll(Entries.write(EventMerge.merge(byName, Json.read(argument, EventQuery.class)).stream()));
             case REQUESTS -> mergeRequests(byName, LocalReport.MAX_REQUESTS, list);
-            case LOG -> mergeRequests(byName, LogQuery.parse(argument).limit(), list);
-            case HISTORY -> list.add(Json.tree(HistoryMerge.merge(HistoryQuery.parse(argument), byName)));
-            case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
+            case LOG ->
+                mergeRequests(byName, Json.read(argument, LogQuery.class).limit(), list);
+            case HISTORY -> list.add(Json.tree(HistoryMerge.merge(Json.read(argument, HistoryQuery.class), byName)));
+            case OVERVIEW -> UsageReports.mergeOverview(Json.read(argument, OverviewQuery.class), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
             case PROBLEMS ->
                 list.addAll(Entries.write(ProblemMerge.merge(statuses(byName), clusterProblems(byName, silent))));

@@ -61,7 +61,7 @@ public record Overview(
                 matched.stream().skip(offset).limit(limit).toList();
         List<String> names = page.stream().map(ApplicationStatus::name).toList();
 
-        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, false, names).text())
+        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, Json.text(new OverviewQuery(span, false, names)))
                 .deepCopy();
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         status.members().stream().filter(MemberStatus::self).forEach(self -> answer.put("self", self.host()));
@@ -95,7 +95,7 @@ public record Overview(
      * application.
      */
     public Optional<ObjectNode> application(String name, HistorySpan span) {
-        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, true, List.of(name)).text())
+        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, Json.text(new OverviewQuery(span, true, List.of(name))))
                 .deepCopy();
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         return row(entries, name, byApplication(fleet.problems())).map(row -> {

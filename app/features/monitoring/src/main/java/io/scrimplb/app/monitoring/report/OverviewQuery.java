@@ -7,17 +7,4 @@ import java.util.List;
  *
  * @param whole whether to include all domains and endpoints, and to bypass the cached status
  */
-record OverviewQuery(HistorySpan span, boolean whole, List<String> names) {
-    /** Encodes this query as the argument of {@link FleetPart#OVERVIEW}. */
-    String text() {
-        return span.label() + ' ' + whole + ' ' + String.join(" ", names);
-    }
-
-    static OverviewQuery parse(String text) {
-        List<String> words = List.of(text.split(" "));
-        return new OverviewQuery(
-                HistorySpan.of(words.get(0)).orElseThrow(),
-                Boolean.parseBoolean(words.get(1)),
-                words.subList(2, words.size()));
-    }
-}
+record OverviewQuery(HistorySpan span, boolean whole, List<String> names) {}

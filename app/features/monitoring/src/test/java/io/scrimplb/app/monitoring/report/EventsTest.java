@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.monitoring.report.MonitoredBalancer.ALL_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +11,7 @@ import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.io.Json;
 import io.scrimplb.testing.TestClock;
 import java.time.Clock;
 import java.time.Duration;
@@ -39,8 +41,8 @@ final class EventsTest {
                 .add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("listener 80"), message));
     }
 
-    private JsonNode events(String since) {
-        return fleet.get("lb-a").view.read(FleetPart.EVENTS, since).path("events");
+    private JsonNode events(EventQuery query) {
+        return fleet.get("lb-a").view.read(FleetPart.EVENTS, Json.text(query)).path("events");
     }
 
     @Test
@@ -50,11 +52,13 @@ final class EventsTest {
         happens("lb-a", "second");
         happens("lb-b", "third");
 
-        JsonNode events = events("");
+        JsonNode events = events(ALL_EVENTS);
 
         assertThat(events.findValuesAsText("message")).containsExactly("first", "second", "third");
         assertThat(events.path(1).path("load-balancers").toString()).isEqualTo("[\"lb-b\",\"lb-a\"]");
-        assertThat(events(events.path(1).path("time").asText()).findValuesAsText("message"))
+        assertThat(events(new EventQuery(
+                                Instant.parse(events.path(1).path("time").asText()), Integer.MAX_VALUE, ""))
+                        .findValuesAsText("message"))
                 .as("after the second one, which the other load balancer saw later")
                 .containsExactly("third");
     }
@@ -66,7 +70,7 @@ final class EventsTest {
             log.add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("listener 80"), "m" + i));
         }
 
-        JsonNode events = log.since("");
+        JsonNode events = log.since(ALL_EVENTS);
 
         assertThat(events).hasSize(EventLog.CAPACITY);
         assertThat(events.path(0).path("message").asText()).isEqualTo("m5");
@@ -84,8 +88,8 @@ final class EventsTest {
             log.add(ClusterEvent.info("version-started", ClusterEvent.Target.ofApplication("noisy"), "version " + i));
         }
 
-        assertThat(log.since("")).hasSize(EventLog.CAPACITY);
-        assertThat(log.since("").path(0).path("message").asText()).isEqualTo("changed by alice");
+        assertThat(log.since(ALL_EVENTS)).hasSize(EventLog.CAPACITY);
+        assertThat(log.since(ALL_EVENTS).path(0).path("message").asText()).isEqualTo("changed by alice");
     }
 
     @Test
@@ -98,7 +102,7 @@ final class EventsTest {
 
         log.add(ClusterEvent.info("problem-ended", ClusterEvent.Target.named("dns"), "second"));
 
-        assertThat(log.since("").findValuesAsText("message")).containsExactly("first", "second");
+        assertThat(log.since(ALL_EVENTS).findValuesAsText("message")).containsExactly("first", "second");
         assertThat(log.changed().orElseThrow()).isBefore(clock.instant().plusSeconds(1));
     }
 
@@ -118,8 +122,7 @@ final class EventsTest {
                 .add(ClusterEvent.info("application-lost", ClusterEvent.Target.ofApplication("blog"), "lost"));
         happens("lb-b", "of something else");
 
-        assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog").text())
-                        .findValuesAsText("message"))
+        assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog")).findValuesAsText("message"))
                 .containsExactly("changed", "lost");
     }
 
@@ -128,11 +131,11 @@ final class EventsTest {
         ConfigurationChanges changes = new ConfigurationChanges(fleet.get("lb-a").events);
         Configuration first = Configuration.EMPTY.with(revision("r1", "alice", ""));
         changes.accept(first);
-        assertThat(events("")).isEmpty();
+        assertThat(events(ALL_EVENTS)).isEmpty();
 
         changes.accept(first.with(revision("r2", "bob", "less load")));
 
-        assertThat(fleet.get("lb-a").events.since("").findValuesAsText("message"))
+        assertThat(fleet.get("lb-a").events.since(ALL_EVENTS).findValuesAsText("message"))
                 .containsExactly("changed by bob: less load");
     }
 
@@ -160,7 +163,7 @@ final class EventsTest {
                     new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser), Lineage.NONE)))));
         }
 
-        assertThat(events("").findValuesAsText("kind"))
+        assertThat(events(ALL_EVENTS).findValuesAsText("kind"))
                 .containsExactly("configuration-change-lost", "configuration-changed");
     }
 }

@@ -1,9 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.monitoring.report.MonitoredBalancer.ALL_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -83,7 +85,7 @@ final class FailureEventsTest {
     }
 
     private List<String> reported() {
-        return fleet.get("lb-a").events.since("").findValuesAsText("message");
+        return fleet.get("lb-a").events.since(ALL_EVENTS).findValuesAsText("message");
     }
 
     @Test
@@ -119,7 +121,10 @@ final class FailureEventsTest {
         serve("lb-a", 6, 50, 50);
         serve("lb-b", 6, 80, 20);
 
-        JsonNode events = fleet.get("lb-a").view.read(FleetPart.EVENTS, "").path(FleetPart.EVENTS.label());
+        JsonNode events = fleet.get("lb-a")
+                .view
+                .read(FleetPart.EVENTS, Json.text(ALL_EVENTS))
+                .path(FleetPart.EVENTS.label());
         assertThat(events)
                 .singleElement()
                 .satisfies(event -> assertThat(event.path("load-balancers")).hasSize(2));

@@ -14,6 +14,7 @@ import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -235,7 +236,8 @@ final class FleetViewTest {
         fail("lb-b", 3_000);
         fail("lb-c", 2_000);
 
-        JsonNode log = read("lb-a", FleetPart.LOG, new LogQuery("blog", LogQuery.Scope.ALL, 2, 0, 0, "", true).encode())
+        JsonNode log = read(
+                        "lb-a", FleetPart.LOG, Json.text(new LogQuery("blog", LogQuery.Scope.ALL, 2, 0, 0, "", true)))
                 .path("log");
 
         assertThat(log.findValuesAsText("load-balancer")).containsExactly("lb-b", "lb-c");

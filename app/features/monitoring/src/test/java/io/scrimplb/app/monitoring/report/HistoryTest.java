@@ -8,6 +8,7 @@ import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.testing.TestClock;
@@ -60,10 +61,10 @@ final class HistoryTest {
     }
 
     private JsonNode read(String span, Scope scope, String name) {
-        HistoryQuery query = HistoryQuery.of(span, scope, name).orElseThrow();
+        HistoryQuery query = new HistoryQuery(HistorySpan.of(span).orElseThrow(), scope, name);
         return fleet.get("lb-a")
                 .view
-                .read(FleetPart.HISTORY, query.text())
+                .read(FleetPart.HISTORY, Json.text(query))
                 .path("history")
                 .path(0);
     }

@@ -38,6 +38,8 @@ final class MonitoredBalancer {
     /** One clock for all, so that what a test lets happen later also has a later time. */
     private static final Clock STEADY = new SteadyClock();
 
+    static final EventQuery ALL_EVENTS = new EventQuery(Instant.EPOCH.minusSeconds(1), Integer.MAX_VALUE, "");
+
     final FakeTraffic traffic = new FakeTraffic();
     final List<ApplicationStatus> applications = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();

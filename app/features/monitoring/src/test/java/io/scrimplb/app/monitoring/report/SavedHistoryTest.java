@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.monitoring.report.MonitoredBalancer.ALL_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -136,7 +137,7 @@ final class SavedHistoryTest {
 
         assertThat(second.requests("blog")).isEqualTo(4);
         assertThat(second.chart()).isNotEmpty().isEqualTo(first.chart());
-        assertThat(second.balancer.events.since("").findValuesAsText("revision"))
+        assertThat(second.balancer.events.since(ALL_EVENTS).findValuesAsText("revision"))
                 .containsExactly("r1");
         assertThat(again.isCurrent("r1")).isTrue();
         again.accept(changed("r2"));
@@ -155,7 +156,7 @@ final class SavedHistoryTest {
         assertThat(second.requests("blog"))
                 .as("the disk is not written at each sample")
                 .isEqualTo(3);
-        assertThat(second.balancer.events.since("")).hasSize(1);
+        assertThat(second.balancer.events.since(ALL_EVENTS)).hasSize(1);
         second.stop();
     }
 
@@ -204,7 +205,7 @@ final class SavedHistoryTest {
         Run second = new Run(false);
         assertThat(second.requests("blog")).isZero();
         assertThat(second.chart()).isNotEmpty();
-        assertThat(second.balancer.events.since("")).hasSize(1);
+        assertThat(second.balancer.events.since(ALL_EVENTS)).hasSize(1);
         second.serve(1).stop();
 
         Run third = new Run(false);
