@@ -210,17 +210,19 @@ public final class Demo implements RunningRole {
     /** The probes do not listen, because a child process that inherited one would occupy its port. */
     private static int freePort(int first, int last) throws IOException {
         for (int candidate = first; candidate != ANY_PORT && candidate <= last; candidate++) {
-            try (Socket probe = new Socket()) {
-                probe.setReuseAddress(true);
-                probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), candidate));
-                return candidate;
+            try {
+                return tryToBind(candidate);
             } catch (IOException taken) {
                 // Try the next port.
             }
         }
+        return tryToBind(ANY_PORT);
+    }
+
+    private static int tryToBind(int port) throws IOException {
         try (Socket probe = new Socket()) {
             probe.setReuseAddress(true);
-            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), ANY_PORT));
+            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             return probe.getLocalPort();
         }
     }

@@ -1011,7 +1011,14 @@ class ApplicationCommandsTest {
                 .load(new LoadRequest(
                         Optional.of(from),
                         Optional.of(role),
-                        new Overrides(List.of(), flags, Optional.empty(), Optional.empty())));
+                        new Overrides(
+                                List.of(),
+                                flags,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                false)));
     }
 
     private String scrimp(String... line) {

@@ -78,9 +78,7 @@ final class CommandedBalancer implements AutoCloseable {
 
     void start() throws Exception {
         var request = new LoadRequest(
-                Optional.of(directory.resolve("lb.yaml")),
-                Optional.of(Role.LOAD_BALANCER),
-                new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty()));
+                Optional.of(directory.resolve("lb.yaml")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
         balancer = LoadBalancer.start(
                 new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of()).load(request),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminServer;
-import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
@@ -67,7 +66,9 @@ class DoctorCommandTest {
     private int ask(String checks) throws Exception {
         byte[] answer = ("{\"role\":\"lb\",\"checks\":[" + checks + "]}").getBytes(StandardCharsets.UTF_8);
         try (AdminServer server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN, List::of),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                TOKEN,
+                List::of,
                 new AdminSources(
                         List::of,
                         page -> {},

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.hosting.api.DrainResources;
 import io.scrimplb.app.platform.admin.AdminServer;
-import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.routing.condition.ConditionReports;
@@ -166,7 +165,9 @@ class DrainCommandTest {
 
     private static AdminServer serve(Optional<DrainControl> drain) throws Exception {
         return TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN, List::of),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                TOKEN,
+                List::of,
                 new AdminSources(
                         List::of,
                         page -> {},

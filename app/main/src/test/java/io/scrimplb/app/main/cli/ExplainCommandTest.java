@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.platform.admin.AdminServer;
-import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.ExplainResource;
@@ -70,7 +69,9 @@ class ExplainCommandTest {
         Status status = new Status(
                 "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
         server = TestAdminServer.start(
-                new AdminSettings(ANY_PORT, TOKEN, List::of),
+                ANY_PORT,
+                TOKEN,
+                List::of,
                 new AdminSources(
                         List::of,
                         page -> {},

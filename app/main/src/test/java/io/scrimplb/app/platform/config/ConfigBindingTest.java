@@ -14,6 +14,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.io.KebabCase;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
@@ -106,7 +107,7 @@ final class ConfigBindingTest {
 
     @Test
     void everyBoundRecordFitsAnObjectOfTheConfiguration() {
-        assertThat(BOUND_RECORDS).contains(LoadBalancerConfig.Limits.class, TlsConfig.Certificate.class);
+        assertThat(BOUND_RECORDS).contains(LoadBalancerConfig.Limits.class, CertificateFile.class);
         assertThat(BOUND_RECORDS).allSatisfy(record -> {
             List<List<String>> attempts = OBJECTS.stream()
                     .filter(object ->

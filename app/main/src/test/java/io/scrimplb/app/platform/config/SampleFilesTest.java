@@ -14,6 +14,7 @@ import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
@@ -52,7 +53,7 @@ class SampleFilesTest {
         assertThat(loaded.config().seedSource().provider()).isEqualTo("dummy");
         assertThat(loaded.config().seedSource().resolver()).isEqualTo("ipv6");
         assertThat(loaded.config().loadBalancer().tls().certificates())
-                .containsExactly(new TlsConfig.Certificate(Path.of("/etc/ssl/chain.pem"), Path.of("/etc/ssl/key.pem")));
+                .containsExactly(new CertificateFile(Path.of("/etc/ssl/chain.pem"), Path.of("/etc/ssl/key.pem")));
         assertThat(loaded.warnings())
                 .containsOnlyOnce("generator, generator-target, generator-stdout have no effect, because"
                         + " this version does not use nginx; remove them");

@@ -327,7 +327,15 @@ class SecretsTest {
     @ParameterizedTest
     @ValueSource(strings = {"on", "auto"})
     void aTunnelNeedsASecretOrAToken(String mode) throws Exception {
-        Loading loading = backend().flags(new Overrides(List.of(), List.of(), Optional.empty(), Optional.of(mode)));
+        Loading loading = backend()
+                .flags(new Overrides(
+                        List.of(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.of(mode),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false));
 
         assertThat(loading.problems())
                 .singleElement()
@@ -357,7 +365,13 @@ class SecretsTest {
             String credential, @Nullable String join, @Nullable String setting, TunnelMode expected) throws Exception {
         Loading loading = backend()
                 .flags(new Overrides(
-                        join == null ? List.of() : List.of(join), List.of(), Optional.empty(), Optional.empty()))
+                        join == null ? List.of() : List.of(join),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false))
                 .with("SCRIMP_" + credential, credential.equals("JOIN_TOKEN") ? TOKEN.reveal() : SECRET.reveal());
         if (setting != null) {
             loading = loading.with("SCRIMP_" + setting.replaceAll("=.*", ""), setting.replaceAll(".*=", ""));

@@ -6,7 +6,6 @@ import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
-import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
@@ -73,10 +72,7 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
             Configuration candidate = before.with(candidate(edit, before));
             // A dry run is not saved, so the store does not validate it. Run the same checks here, so that a dry run
             // reports the same errors as a real change.
-            Edit.checkExpected(
-                    key,
-                    expected,
-                    Optional.ofNullable(before.documents().get(key)).map(Document::current));
+            Edit.checkExpected(key, expected, before.revision(key));
             List<String> problems = rules.newProblems(before, candidate);
             if (!problems.isEmpty()) {
                 throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
@@ -93,8 +89,7 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
     }
 
     private static Revision candidate(Edit edit, Configuration before) {
-        List<Revision> parents = Optional.ofNullable(before.documents().get(edit.key())).map(Document::current).stream()
-                .toList();
+        List<Revision> parents = before.revision(edit.key()).stream().toList();
         Optional<String> content =
                 edit.content().map(text -> DocumentContent.read(text).toString());
         return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());

@@ -148,8 +148,8 @@ public final class ConfigResources {
     }
 
     private Reply read(AdminRequest request, DocumentKey key) {
-        Document document = store.current().documents().get(key);
-        if (document == null || document.content().isEmpty()) {
+        Document document = document(key);
+        if (document.content().isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
         return Reply.json(200, (document.content().get() + "\n").getBytes(StandardCharsets.UTF_8))
@@ -228,8 +228,7 @@ public final class ConfigResources {
         ObjectNode patch = DocumentContent.read(request.text());
         boolean repeats = changes.expected(request, key).isEmpty();
         for (int tries = 1; ; tries++) {
-            Optional<Revision> current =
-                    Optional.ofNullable(store.current().documents().get(key)).map(Document::current);
+            Optional<Revision> current = store.current().revision(key);
             ObjectNode before = current.map(RevisionJson::content).orElseGet(Json::object);
             Optional<String> basis = changes.basis(request, key, current);
             ObjectNode after = mergePatch(before, patch);

@@ -81,7 +81,7 @@ public final class CertificateRegistry {
      */
     public synchronized void replace(CertificateSource origin, List<CertificateEntry> now) {
         entries.put(origin, List.copyOf(now));
-        TlsMaterial next = snapshot();
+        TlsMaterial next = material();
         if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
             notifyListeners();
         }
@@ -96,7 +96,15 @@ public final class CertificateRegistry {
     }
 
     public synchronized TlsMaterial material() {
-        return snapshot();
+        List<CertificateSpec> certificates = new ArrayList<>();
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
+        return new TlsMaterial(
+                expiredLast(certificates, clock.instant()),
+                working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
+                localRootPublished,
+                challenges,
+                this::selfSigned);
     }
 
     /**
@@ -107,7 +115,7 @@ public final class CertificateRegistry {
         Instant now = clock.instant();
         List<CertificateStatus> shown = new ArrayList<>();
         entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
-        if (selfSigned != null && snapshot().certificates().isEmpty() && shownLocal.isEmpty()) {
+        if (selfSigned != null && material().certificates().isEmpty() && shownLocal.isEmpty()) {
             shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
         }
         return shown;
@@ -139,24 +147,12 @@ public final class CertificateRegistry {
     }
 
     private void notifyListeners() {
-        TlsMaterial now = snapshot();
+        TlsMaterial now = material();
         shown = now.certificates();
         shownLocal = now.local();
         if (listener != null) {
             listener.accept(now);
         }
-    }
-
-    private TlsMaterial snapshot() {
-        List<CertificateSpec> certificates = new ArrayList<>();
-        certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
-        certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
-        return new TlsMaterial(
-                expiredLast(certificates, clock.instant()),
-                working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
-                localRootPublished,
-                challenges,
-                this::selfSigned);
     }
 
     /**

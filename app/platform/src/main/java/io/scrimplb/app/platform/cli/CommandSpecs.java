@@ -115,13 +115,7 @@ public final class CommandSpecs {
      */
     public static <T> Supplier<Optional<T>> option(
             CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
-        OptionSpec option = OptionSpec.builder(names)
-                .paramLabel(label)
-                .type(Object.class)
-                .converters(checked(parser))
-                .description(description)
-                .build();
-        spec.addOption(option);
+        OptionSpec option = add(spec, OptionSpec.builder(names).type(Object.class), label, description, parser);
         return () -> value(option);
     }
 
@@ -132,14 +126,8 @@ public final class CommandSpecs {
      */
     public static <T> Supplier<List<T>> repeatable(
             CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
-        OptionSpec option = OptionSpec.builder(names)
-                .paramLabel(label)
-                .type(List.class)
-                .auxiliaryTypes(Object.class)
-                .converters(checked(parser))
-                .description(description)
-                .build();
-        spec.addOption(option);
+        OptionSpec.Builder list = OptionSpec.builder(names).type(List.class).auxiliaryTypes(Object.class);
+        OptionSpec option = add(spec, list, label, description, parser);
         return () -> Objects.requireNonNullElse(option.getValue(), List.of());
     }
 
@@ -176,13 +164,20 @@ public final class CommandSpecs {
     /** Adds an option whose value is validated by a parser but kept as a string. */
     public static OptionSpec text(
             CommandSpec spec, String flag, String label, String description, Function<String, ?> parser) {
-        OptionSpec option = OptionSpec.builder(flag)
-                .paramLabel(label)
-                .type(String.class)
-                .converters(checked(text -> {
-                    Object unused = parser.apply(text);
-                    return text;
-                }))
+        return add(spec, OptionSpec.builder(flag).type(String.class), label, description, text -> {
+            Object unused = parser.apply(text);
+            return text;
+        });
+    }
+
+    private static OptionSpec add(
+            CommandSpec spec,
+            OptionSpec.Builder builder,
+            String label,
+            String description,
+            Function<String, ?> parser) {
+        OptionSpec option = builder.paramLabel(label)
+                .converters(checked(parser))
                 .description(description)
                 .build();
         spec.addOption(option);

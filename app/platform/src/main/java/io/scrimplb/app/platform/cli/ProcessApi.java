@@ -122,6 +122,11 @@ public record ProcessApi(AdminClient client) {
         return ask(() -> client.get(target, ANSWER));
     }
 
+    /** Like {@link #find(String)}, but binds the response to a record. */
+    public <T> Optional<T> find(String target, Class<T> type) {
+        return find(target).map(response -> bind(response, type));
+    }
+
     /**
      * Reads a response, or a part of it, as a record.
      *

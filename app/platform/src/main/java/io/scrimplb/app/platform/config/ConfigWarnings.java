@@ -52,9 +52,11 @@ public final class ConfigWarnings {
             schema.presentSections(place, root).forEach((section, values) -> section.warn(values, found));
         }
 
-        if (!TlsSchema.hasCertificateFiles(root)
+        if (root.has(TlsSchema.HTTPS_REDIRECT_PORT)
+                && !TlsSchema.hasCertificateFiles(root)
                 && schema.presentSections(Place.CERTIFICATES, root).isEmpty()) {
-            found.warnUnused(root, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
+            found.add(root.path(TlsSchema.HTTPS_REDIRECT_PORT)
+                    + " has no effect in this version: HTTPS is not used without certificates");
         }
         found.checkUnused(root);
         if (role.equals(Optional.of(Role.BACKEND))) {
@@ -167,12 +169,6 @@ public final class ConfigWarnings {
                 LoginMismatch.among(FilterSchema.filters(entry), hosts, logins)
                         .forEach(line -> warnings.add(entry.path() + ": " + line));
             }
-        }
-    }
-
-    private void warnUnused(Values values, Key<?> key, String consequence) {
-        if (values.has(key)) {
-            warnings.add(values.path(key) + " has no effect in this version: " + consequence);
         }
     }
 

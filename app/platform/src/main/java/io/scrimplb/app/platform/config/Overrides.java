@@ -38,7 +38,8 @@ public record Overrides(
         Optional<String> acme,
         boolean onlyOrchestrator) {
     /** No flags. */
-    public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
+    public static final Overrides NONE = new Overrides(
+            List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false);
 
     /** The value of {@link #docker} that stands for {@code --no-docker}. */
     public static final String NO_DOCKER = "off";
@@ -51,15 +52,6 @@ public record Overrides(
     public Overrides {
         join = List.copyOf(join);
         applications = List.copyOf(applications);
-    }
-
-    /** Creates the overrides for a command other than {@code orchestrator}. */
-    public Overrides(
-            List<String> join,
-            List<ApplicationFlag> applications,
-            Optional<String> adminAddress,
-            Optional<String> tunnel) {
-        this(join, applications, adminAddress, tunnel, Optional.empty(), Optional.empty(), false);
     }
 
     /** Returns a copy for the {@code orchestrator} command. */

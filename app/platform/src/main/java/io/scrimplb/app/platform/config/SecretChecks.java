@@ -100,13 +100,8 @@ public record SecretChecks(ProblemList problems) {
                 || !root.has(ScrimpSchema.PROVIDER);
     }
 
-    /** Returns the secret in a top-level key. Call this only after {@link #check} has found no problems. */
-    static Optional<ClusterSecret> secret(Values root, Key<String> key) {
-        return secret(root, root, key);
-    }
-
     /**
-     * Reads a secret from the setting {@code key} in the nested section {@code object}. The secret must already have
+     * Reads a secret from the setting {@code key} in {@code object}, which may be the root. The secret must already have
      * been validated.
      */
     public static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config;
 
+import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import java.util.Optional;
  * @param http3 whether clients may use HTTP/3 on TLS ports
  */
 public record TlsConfig(
-        List<Certificate> certificates,
+        List<CertificateFile> certificates,
         Ordering ordering,
         Optional<Path> stateDirectory,
         Redirect redirect,
@@ -92,12 +93,4 @@ public record TlsConfig(
             OFF
         }
     }
-
-    /**
-     * The paths of a certificate's PEM files.
-     *
-     * @param chain the file with the certificate and its intermediates
-     * @param key the file with the private key
-     */
-    public record Certificate(Path chain, Path key) {}
 }

@@ -9,6 +9,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -201,12 +202,12 @@ public final class TlsSchema {
      * @param sections the configuration records of the feature modules
      */
     static TlsConfig toConfig(Values balancer, List<Record> sections) {
-        List<TlsConfig.Certificate> certificates = new ArrayList<>();
+        List<CertificateFile> certificates = new ArrayList<>();
         if (balancer.has(TLS_CHAIN)) {
-            certificates.add(new TlsConfig.Certificate(balancer.need(TLS_CHAIN), balancer.need(TLS_KEY)));
+            certificates.add(new CertificateFile(balancer.need(TLS_CHAIN), balancer.need(TLS_KEY)));
         }
         for (Values certificate : balancer.need(CERTIFICATES)) {
-            certificates.add(certificate.to(TlsConfig.Certificate.class));
+            certificates.add(certificate.to(CertificateFile.class));
         }
         TlsConfig.Ordering ordering = TlsConfig.Ordering.OFF;
         for (Record section : sections) {

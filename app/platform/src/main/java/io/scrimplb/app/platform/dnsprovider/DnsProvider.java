@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.dnsprovider;
 
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import java.net.URI;
 import java.nio.file.Path;
 
@@ -24,38 +25,14 @@ public sealed interface DnsProvider {
     }
 
     /**
-     * The Cloudflare API.
+     * The HTTP API of Cloudflare, DigitalOcean or Hetzner.
      *
      * @param token the API token; must not be logged
      */
-    record Cloudflare(URI url, String token) implements DnsProvider {
+    record Api(Provider provider, URI url, String token) implements DnsProvider {
         @Override
         public String toString() {
-            return "Cloudflare[" + url.getHost() + "]";
-        }
-    }
-
-    /**
-     * The DigitalOcean API.
-     *
-     * @param token the API token; must not be logged
-     */
-    record DigitalOcean(URI url, String token) implements DnsProvider {
-        @Override
-        public String toString() {
-            return "DigitalOcean[" + url.getHost() + "]";
-        }
-    }
-
-    /**
-     * The Hetzner API.
-     *
-     * @param token the API token; must not be logged
-     */
-    record Hetzner(URI url, String token) implements DnsProvider {
-        @Override
-        public String toString() {
-            return "Hetzner[" + url.getHost() + "]";
+            return provider + "[" + url.getHost() + "]";
         }
     }
 

@@ -87,6 +87,14 @@ public final class DnsProviderSchema {
             "For 'command': the program to run. Its arguments are the record name, the record type (A or AAAA), the TTL in"
                     + " seconds, and the addresses.");
 
+    private static final Map<Provider, String> PUBLIC_APIS = Map.of(
+            Provider.CLOUDFLARE,
+            "https://api.cloudflare.com/client/v4",
+            Provider.DIGITALOCEAN,
+            "https://api.digitalocean.com/v2",
+            Provider.HETZNER,
+            "https://api.hetzner.cloud/v1");
+
     private DnsProviderSchema() {}
 
     /** Returns a {@code provider} key that accepts every provider other than {@code except}. */
@@ -140,16 +148,7 @@ public final class DnsProviderSchema {
      *
      * @param url empty for the provider's public API */
     public static Optional<DnsProvider> withToken(Provider provider, Optional<URI> url, String token) {
-        return switch (provider) {
-            case CLOUDFLARE ->
-                Optional.of(new DnsProvider.Cloudflare(
-                        url.orElse(URI.create("https://api.cloudflare.com/client/v4")), token));
-            case DIGITALOCEAN ->
-                Optional.of(
-                        new DnsProvider.DigitalOcean(url.orElse(URI.create("https://api.digitalocean.com/v2")), token));
-            case HETZNER ->
-                Optional.of(new DnsProvider.Hetzner(url.orElse(URI.create("https://api.hetzner.cloud/v1")), token));
-            case RFC2136, COMMAND, BUILT_IN -> Optional.empty();
-        };
+        return Optional.ofNullable(PUBLIC_APIS.get(provider))
+                .map(usual -> new DnsProvider.Api(provider, url.orElse(URI.create(usual)), token));
     }
 }

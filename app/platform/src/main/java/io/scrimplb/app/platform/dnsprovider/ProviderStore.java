@@ -8,15 +8,15 @@ public interface ProviderStore extends RecordStore, TxtStore {
      * @param target any provider other than a command
      */
     static ProviderStore open(DnsProvider target) {
-        if (target instanceof DnsProvider.Cloudflare account) {
-            return new CloudflareStore(new JsonApi(account.url(), account.token()));
+        if (!(target instanceof DnsProvider.Api account)) {
+            return new Rfc2136Store((DnsProvider.Rfc2136) target);
         }
-        if (target instanceof DnsProvider.DigitalOcean account) {
-            return new DigitalOceanStore(new JsonApi(account.url(), account.token()));
-        }
-        if (target instanceof DnsProvider.Hetzner account) {
-            return new HetznerStore(new JsonApi(account.url(), account.token()));
-        }
-        return new Rfc2136Store((DnsProvider.Rfc2136) target);
+        JsonApi api = new JsonApi(account.url(), account.token());
+        return switch (account.provider()) {
+            case CLOUDFLARE -> new CloudflareStore(api);
+            case DIGITALOCEAN -> new DigitalOceanStore(api);
+            case HETZNER -> new HetznerStore(api);
+            default -> throw new IllegalArgumentException(account.provider() + " has no HTTP API");
+        };
     }
 }

@@ -2,7 +2,6 @@ package io.scrimplb.app.platform.feature;
 
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.admin.AdminServer;
-import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSocket;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.ApiTokens;
@@ -172,7 +171,7 @@ public final class AdminAddress implements Feature {
                         "admin-address " + wanted + ": the host is not known; use an IP address, such as 127.0.0.1");
             }
             try {
-                server.listen(new AdminSettings(address, token, tokens));
+                server.listen(address, token, tokens);
                 log.info("admin address http://{}/", AddressText.of(server.address()));
                 warnIfPublic(server.address().getAddress());
                 return;

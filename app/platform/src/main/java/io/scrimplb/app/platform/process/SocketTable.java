@@ -55,12 +55,10 @@ public final class SocketTable {
         return Files.isReadable(TABLES.resolve("tcp"));
     }
 
-    /** Returns the TCP sockets listening on a port, or an empty list if the tables cannot be read. */
-    public static List<Entry> listeners(int port) {
-        return listeners(port, false);
-    }
-
-    /** Returns the TCP or UDP sockets listening on a port. An unconnected UDP socket counts as listening. */
+    /**
+     * Returns the TCP or UDP sockets listening on a port, or an empty list if the tables cannot be read. An unconnected
+     * UDP socket counts as listening.
+     */
     public static List<Entry> listeners(int port, boolean udp) {
         return listeners(tables(udp)).stream()
                 .filter(entry -> entry.local().getPort() == port)
@@ -89,14 +87,6 @@ public final class SocketTable {
             }
         }
         return found;
-    }
-
-    /**
-     * Returns the TCP listeners that could receive a connection to a local address. As in the kernel, an exact match
-     * takes precedence over a wildcard.
-     */
-    public static List<Entry> listeners(InetSocketAddress target) {
-        return listeners(target, false);
     }
 
     /**

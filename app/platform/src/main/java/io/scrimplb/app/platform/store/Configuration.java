@@ -24,6 +24,11 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         return Optional.ofNullable(documents.get(key)).flatMap(Document::content);
     }
 
+    /** Returns the current revision of a document, which may be its deletion. */
+    public Optional<Revision> revision(DocumentKey key) {
+        return Optional.ofNullable(documents.get(key)).map(Document::current);
+    }
+
     /** Returns when a document was last written or deleted, in epoch milliseconds, or 0 if there is no record of it. */
     public long stampMillis(DocumentKey key) {
         return lineage(key).stampMillis();

@@ -36,7 +36,9 @@ class AdminCrowdTest {
     @BeforeEach
     void start() throws StartException {
         server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "s3cret", List::of),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                "s3cret",
+                List::of,
                 new AdminSources(
                         List::of,
                         out -> out.write(METRICS),

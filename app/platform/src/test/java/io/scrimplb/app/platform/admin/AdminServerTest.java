@@ -59,8 +59,7 @@ class AdminServerTest {
 
     private AdminServer start(@Nullable String token) throws StartException {
         server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token, List::of),
-                sources());
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token, List::of, sources());
         return server;
     }
 
@@ -307,8 +306,8 @@ class AdminServerTest {
 
     @Test
     void aPublicAddressNeedsAToken() {
-        AdminSettings open = new AdminSettings(new InetSocketAddress("0.0.0.0", 0), null, List::of);
-        assertThatThrownBy(() -> TestAdminServer.start(open, sources()))
+        InetSocketAddress open = new InetSocketAddress("0.0.0.0", 0);
+        assertThatThrownBy(() -> TestAdminServer.start(open, null, List::of, sources()))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("admin-token")
                 .message()
@@ -317,8 +316,7 @@ class AdminServerTest {
 
     @Test
     void aPublicAddressAcceptsAnyHostNameWithTheToken() throws Exception {
-        server =
-                TestAdminServer.start(new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "t", List::of), sources());
+        server = TestAdminServer.start(new InetSocketAddress("0.0.0.0", 0), "t", List::of, sources());
         assertThat(ask("GET", "/metrics", "Host: lb.example.com", "Authorization: Bearer t")
                         .status())
                 .isEqualTo(200);
@@ -328,7 +326,7 @@ class AdminServerTest {
     void anErrorForAPortInUseIsOneLine() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             InetSocketAddress address = new InetSocketAddress(taken.getInetAddress(), taken.getLocalPort());
-            assertThatThrownBy(() -> TestAdminServer.start(new AdminSettings(address, null, List::of), sources()))
+            assertThatThrownBy(() -> TestAdminServer.start(address, null, List::of, sources()))
                     .isInstanceOfSatisfying(StartException.class, e -> {
                         assertThat(e.kind()).isEqualTo(StartException.Kind.PORT);
                         assertThat(e.getMessage()).contains(Integer.toString(taken.getLocalPort()));
@@ -339,9 +337,8 @@ class AdminServerTest {
 
     @Test
     void anErrorForAnUnknownHostIsOneLine() {
-        AdminSettings settings =
-                new AdminSettings(InetSocketAddress.createUnresolved("nowhere.invalid", 0), null, List::of);
-        assertThatThrownBy(() -> TestAdminServer.start(settings, sources()))
+        InetSocketAddress unknown = InetSocketAddress.createUnresolved("nowhere.invalid", 0);
+        assertThatThrownBy(() -> TestAdminServer.start(unknown, null, List::of, sources()))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("cannot be resolved");
     }
@@ -349,7 +346,9 @@ class AdminServerTest {
     @Test
     void aFailureOfOnePageIsAnErrorAndTheServerGoesOn() throws Exception {
         server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, List::of),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                null,
+                List::of,
                 new AdminSources(
                         () -> {
                             throw new IllegalStateException("boom (part of a test)");
@@ -361,12 +360,6 @@ class AdminServerTest {
                 .extracting(Answer::status, Answer::body)
                 .containsExactly(500, "internal error; see the log\n");
         assertThat(get("/healthz").status()).isEqualTo(200);
-    }
-
-    @Test
-    void theTokenIsNotPrintedWithTheSettings() {
-        assertThat(new AdminSettings(new InetSocketAddress("127.0.0.1", 1), "s3cret", List::of).toString())
-                .doesNotContain("s3cret");
     }
 
     @Test
@@ -465,8 +458,7 @@ class AdminServerTest {
         ClusterSecret secret = ClusterSecret.generate();
         ApiTokenKey key = ApiTokenKey.of(secret);
         server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "s3cret-0123456789", () -> List.of(key)),
-                sources());
+                new InetSocketAddress("0.0.0.0", 0), "s3cret-0123456789", () -> List.of(key), sources());
         for (Access access : List.of(Access.READ, Access.ANNOUNCE, Access.OPERATE)) {
             String token = "Authorization: Bearer "
                     + key.sign(new ApiToken(

@@ -51,7 +51,16 @@ class ProcessSearchTest {
     private static LoadedConfig load(Optional<Path> file, Optional<String> addressFlag) throws Exception {
         return new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
                 .load(new LoadRequest(
-                        file, Optional.empty(), new Overrides(List.of(), List.of(), addressFlag, Optional.empty())));
+                        file,
+                        Optional.empty(),
+                        new Overrides(
+                                List.of(),
+                                List.of(),
+                                addressFlag,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                false)));
     }
 
     private static LoadedConfig withoutFlags() throws Exception {

@@ -77,8 +77,6 @@ final class ConfigMapper {
 
     /** Returns the certificate files in order of priority. */
     static List<CertificateFile> files(LoadBalancerConfig config) {
-        return config.tls().certificates().stream()
-                .map(certificate -> new CertificateFile(certificate.chain(), certificate.key()))
-                .toList();
+        return config.tls().certificates();
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.membership.Role;
 import java.net.URI;
 import java.nio.file.Files;
@@ -106,7 +107,8 @@ class AcmeConfigTest {
                         .dns()
                         .orElseThrow()
                         .provider())
-                .contains(new DnsProvider.Cloudflare(URI.create("https://api.cloudflare.com/client/v4"), "hush-hush"));
+                .contains(new DnsProvider.Api(
+                        Provider.CLOUDFLARE, URI.create("https://api.cloudflare.com/client/v4"), "hush-hush"));
         assertThat(loaded.values().toString() + loaded.config())
                 .contains("acme.dns.token")
                 .doesNotContain("hush");

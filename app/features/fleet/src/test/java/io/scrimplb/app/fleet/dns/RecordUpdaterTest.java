@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.platform.dnsprovider.ProviderStore;
 import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
@@ -91,7 +92,12 @@ class RecordUpdaterTest {
                     """);
 
         RecordUpdater updater = keepAt(
-                url -> new DnsProvider.DigitalOcean(url, TOKEN), reads, "", "192.0.2.1", "192.0.2.2", "2001:db8::1");
+                url -> new DnsProvider.Api(Provider.DIGITALOCEAN, url, TOKEN),
+                reads,
+                "",
+                "192.0.2.1",
+                "192.0.2.2",
+                "2001:db8::1");
 
         assertThat(updater.problem()).isEmpty();
         assertThat(changes)
@@ -117,7 +123,12 @@ class RecordUpdaterTest {
                 {'id': 'b', 'type': 'A', 'name': 'NAME', 'content': '192.0.2.9', 'ttl': 60, 'proxied': false},
                 {'id': 'c', 'type': 'TXT', 'name': 'NAME', 'content': 'kept', 'ttl': 60}
                 """);
-        assertThat(keepAt(url -> new DnsProvider.Cloudflare(url, TOKEN), reads, "{}", "192.0.2.1", "192.0.2.2")
+        assertThat(keepAt(
+                                url -> new DnsProvider.Api(Provider.CLOUDFLARE, url, TOKEN),
+                                reads,
+                                "{}",
+                                "192.0.2.1",
+                                "192.0.2.2")
                         .problem())
                 .isEmpty();
 
@@ -133,7 +144,7 @@ class RecordUpdaterTest {
         Map<String, String> reads = atCloudflare(
                 "lb.example.com",
                 "{'id': 'a', 'type': 'A', 'name': 'NAME', 'content': '192.0.2.1', 'ttl': 1, 'proxied': true}");
-        keepAt(url -> new DnsProvider.Cloudflare(url, TOKEN), reads, "{}", "192.0.2.1", "2001:db8::1");
+        keepAt(url -> new DnsProvider.Api(Provider.CLOUDFLARE, url, TOKEN), reads, "{}", "192.0.2.1", "2001:db8::1");
 
         assertThat(changes).singleElement().asString().contains("'type':'AAAA'").endsWith("'ttl':1,'proxied':true}");
     }
@@ -152,7 +163,9 @@ class RecordUpdaterTest {
 
     @Test
     void cloudflareKeepsOtherTxtValues() throws IOException {
-        changeTxt(url -> new DnsProvider.Cloudflare(url, TOKEN), atCloudflare("_acme-challenge.example.com", """
+        changeTxt(
+                url -> new DnsProvider.Api(Provider.CLOUDFLARE, url, TOKEN),
+                atCloudflare("_acme-challenge.example.com", """
                 {'id': 'a', 'type': 'TXT', 'name': 'NAME', 'content': 'kept'},
                 {'id': 'b', 'type': 'TXT', 'name': 'NAME', 'content': '\\'old\\''}
                 """));
@@ -166,7 +179,7 @@ class RecordUpdaterTest {
     @Test
     void aZoneThatCloudflareDoesNotShowIsNamedWithTheCure() {
         assertThatThrownBy(() -> changeTxt(
-                        url -> new DnsProvider.Cloudflare(url, TOKEN),
+                        url -> new DnsProvider.Api(Provider.CLOUDFLARE, url, TOKEN),
                         Map.of("/zones?name=example.com", "{'result': []}")))
                 .hasMessageContainingAll("no access to the zone example.com", "DNS Edit");
     }
@@ -174,7 +187,7 @@ class RecordUpdaterTest {
     @Test
     void digitalOceanKeepsOtherTxtValues() throws IOException {
         changeTxt(
-                url -> new DnsProvider.DigitalOcean(url, TOKEN),
+                url -> new DnsProvider.Api(Provider.DIGITALOCEAN, url, TOKEN),
                 Map.of("/domains/example.com/records?type=TXT&name=_acme-challenge.example.com&per_page=200", """
                 {'domain_records': [{'id': 1, 'type': 'TXT', 'name': '_acme-challenge', 'data': 'kept'},
                                     {'id': 2, 'type': 'TXT', 'name': '_acme-challenge', 'data': 'old'}]}
@@ -189,7 +202,7 @@ class RecordUpdaterTest {
     @Test
     void hetznerKeepsOtherTxtValuesAndTheirTtl() throws IOException {
         String list = "/zones/example.com/rrsets?name=_acme-challenge&type=TXT";
-        Function<URI, DnsProvider> hetzner = url -> new DnsProvider.Hetzner(url, TOKEN);
+        Function<URI, DnsProvider> hetzner = url -> new DnsProvider.Api(Provider.HETZNER, url, TOKEN);
         changeTxt(
                 hetzner, Map.of(list, "{'rrsets': [{'records': [{'value': '\\'kept\\''}, {'value': '\\'old\\''}]}]}"));
         changeTxt(hetzner, Map.of(list, "{'rrsets': []}"));
@@ -211,7 +224,7 @@ class RecordUpdaterTest {
                 "{'rrsets': []}",
                 "/actions/7",
                 action);
-        return keepAt(url -> new DnsProvider.Hetzner(url, TOKEN), reads, written, wanted);
+        return keepAt(url -> new DnsProvider.Api(Provider.HETZNER, url, TOKEN), reads, written, wanted);
     }
 
     @Test
@@ -240,18 +253,19 @@ class RecordUpdaterTest {
 
     @Test
     void errorsAreProblemsThatNeverShowTheToken() throws IOException {
-        RecordUpdater refused =
-                keepAt(url -> new DnsProvider.DigitalOcean(url, "wrong-token"), Map.of(), "", "192.0.2.1");
-        RecordUpdater astray = keepAt(url -> new DnsProvider.DigitalOcean(url, TOKEN), Map.of(), "", "192.0.2.1");
+        RecordUpdater refused = keepAt(
+                url -> new DnsProvider.Api(Provider.DIGITALOCEAN, url, "wrong-token"), Map.of(), "", "192.0.2.1");
+        RecordUpdater astray =
+                keepAt(url -> new DnsProvider.Api(Provider.DIGITALOCEAN, url, TOKEN), Map.of(), "", "192.0.2.1");
 
         assertThat(refused.problem().orElseThrow().argument("error")).endsWith("got status 401: bad Bearer ***");
         assertThat(astray.problem().orElseThrow().message()).contains("check the 'url' setting");
         assertThat(changes).isEmpty();
         URI url = URI.create("https://a.test");
         assertThat(List.of(
-                                new DnsProvider.DigitalOcean(url, TOKEN),
-                                new DnsProvider.Hetzner(url, TOKEN),
-                                new DnsProvider.Cloudflare(url, TOKEN),
+                                new DnsProvider.Api(Provider.DIGITALOCEAN, url, TOKEN),
+                                new DnsProvider.Api(Provider.HETZNER, url, TOKEN),
+                                new DnsProvider.Api(Provider.CLOUDFLARE, url, TOKEN),
                                 new DnsProvider.Rfc2136(new HostPort("a.test", 53), "key", "hmac-sha256", TOKEN))
                         .toString())
                 .doesNotContain(TOKEN);

@@ -18,7 +18,6 @@ import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -37,8 +36,7 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         Configuration current = store.current();
         return Optional.ofNullable(current.contents(KIND).get(name)).map(content -> {
             DocumentKey key = new DocumentKey(KIND, name);
-            Revision revision =
-                    Objects.requireNonNull(current.documents().get(key)).current();
+            Revision revision = current.revision(key).orElseThrow();
             return new Stored(key, DocumentContent.read(content), revision.id());
         });
     }

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -65,19 +64,17 @@ record ContainerService(ContainerWatcher watcher, Supplier<String> description, 
                             .mapToObj(ids::get)
                             .toList();
                 });
-        return replicas.thenCompose(chosen -> change(chosen, "start", watcher.engine()::start));
+        return replicas.thenCompose(chosen -> change(chosen, "start"));
     }
 
     @Override
     public CompletableFuture<?> stop() {
-        return change(containerIds.get(), "stop", watcher.engine()::stop);
+        return change(containerIds.get(), "stop");
     }
 
     @Override
     public CompletableFuture<?> restart() {
-        return running()
-                .thenCompose(ids -> CompletableFuture.allOf(
-                        ids.isEmpty() ? start() : change(ids, "restart", watcher.engine()::restart)));
+        return running().thenCompose(ids -> CompletableFuture.allOf(ids.isEmpty() ? start() : change(ids, "restart")));
     }
 
     @Override
@@ -103,9 +100,10 @@ record ContainerService(ContainerWatcher watcher, Supplier<String> description, 
                 .thenApply(done -> answers.stream().map(CompletableFuture::join).toList());
     }
 
-    private CompletableFuture<Void> change(
-            List<String> ids, String verb, Function<String, CompletableFuture<?>> request) {
-        return CompletableFuture.allOf(ids.stream().map(request).toArray(CompletableFuture<?>[]::new))
+    private CompletableFuture<Void> change(List<String> ids, String verb) {
+        return CompletableFuture.allOf(ids.stream()
+                        .map(id -> watcher.engine().change(id, verb))
+                        .toArray(CompletableFuture<?>[]::new))
                 // Inspect the containers now instead of waiting for the engine's change event, which can be slow to
                 // arrive. Client requests may be queued until we notice that a container has started.
                 .whenComplete((done, failure) -> watcher.refresh(ids))

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  */
 record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
-        implements ApplicationHost, Service.Finder {
+        implements ApplicationHost {
     @Override
     public Map<String, List<Application>> defined() {
         return offered.defined();
@@ -50,7 +50,7 @@ record DeployHost(
 
     /** Returns an application's systemd unit, which labels cannot set, or else its containers. */
     @Override
-    public Optional<Service> of(String application, SleepConfig sleep) {
+    public Optional<Service> service(String application, SleepConfig sleep) {
         return sleep.unit().<Service>map(SystemdUnit::new).or(() -> containers(application));
     }
 

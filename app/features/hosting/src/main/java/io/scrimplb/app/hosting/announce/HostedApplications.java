@@ -72,15 +72,12 @@ public final class HostedApplications {
         this.audience = audience;
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config);
-        if (docker.isPresent()) {
-            var confirmation = files.isPresent() && docker.get().readsTraefik()
+        this.containers = docker.map(settings -> {
+            var confirmation = files.isPresent() && settings.readsTraefik()
                     ? new TraefikConfirmation(files.get().path(""))
                     : new TraefikConfirmation();
-            this.containers = Optional.of(
-                    new ContainerWatcher(docker.get(), System.getenv(), tunnel != TunnelMode.OFF, confirmation));
-        } else {
-            this.containers = Optional.empty();
-        }
+            return new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation);
+        });
 
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
@@ -113,10 +110,8 @@ public final class HostedApplications {
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
-        var host = new DeployHost(offered, announcer, addresses, local);
         this.deploys = new Deploys(
-                host,
-                host,
+                new DeployHost(offered, announcer, addresses, local),
                 files.map(own -> own.file("deploys.json", "scrimp deploy --to fails")),
                 Worker.named("deploys"),
                 System::nanoTime);

@@ -81,7 +81,7 @@ public record ApplicationCommands(CommandContext context) {
         return CommandSpecs.setAction(spec, () -> {
             ApplicationFlag flag = parse(written.get());
             String name = ApplicationVersion.nameIn(flag.name());
-            AdminClient process = search(flags).one().orElseThrow();
+            AdminClient process = search(context, flags).one().orElseThrow();
             String refused = name + " was not added: ";
             if (flag.text().matches("[^=,]*=?")
                     && options.changesAccess()
@@ -118,8 +118,8 @@ public record ApplicationCommands(CommandContext context) {
         String name = ApplicationVersion.nameIn(flag.name());
         String encoded = ProcessApi.encoded(name);
         ProcessApi api = new ProcessApi(process);
-        EverydayAccess access = api.find(EffectiveConfigResources.PATH + "/" + encoded + "/access")
-                .map(json -> ProcessApi.bind(json, EverydayAccess.class))
+        EverydayAccess access = api.find(
+                        EffectiveConfigResources.PATH + "/" + encoded + "/access", EverydayAccess.class)
                 .orElse(null);
         AdminClient.Reply file = send(process, "GET", path(name), "");
         int status = file.status();
@@ -167,7 +167,7 @@ public record ApplicationCommands(CommandContext context) {
         return CommandSpecs.setAction(spec, () -> {
             String name = QuotedText.line(named.get());
             String refused = name + " was not changed: ";
-            ProcessSearch search = search(flags);
+            ProcessSearch search = search(context, flags);
             for (AdminClient process : search.all()) {
                 Optional<Definition> definition = definition(process, name, refused);
                 if (definition.isPresent()) {
@@ -305,7 +305,7 @@ public record ApplicationCommands(CommandContext context) {
             List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
             String refused = name + " was not removed: ";
-            ProcessSearch search = search(flags);
+            ProcessSearch search = search(context, flags);
             for (AdminClient process : search.all()) {
                 AdminClient.Reply reply = send(process, "DELETE", target, "");
                 if (reply.status() == CONFLICT && !removed.isEmpty()) {
@@ -338,7 +338,7 @@ public record ApplicationCommands(CommandContext context) {
                 "invalid, in which case the process keeps its current configuration.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.setAction(spec, () -> {
-            List<AdminClient> processes = search(flags).all();
+            List<AdminClient> processes = search(context, flags).all();
             int code = ExitCode.OK;
             for (AdminClient process : processes) {
                 AdminClient.Reply reply = send(process, "POST", ReloadResource.PATH, "");
@@ -351,10 +351,6 @@ public record ApplicationCommands(CommandContext context) {
             }
             return code;
         });
-    }
-
-    private ProcessSearch search(ConfigFlags flags) throws ConfigException {
-        return search(context, flags);
     }
 
     /** Finds the Scrimp load balancers and backends running on this machine, and fails if there are none. */

@@ -92,8 +92,7 @@ public record DefinitionCommands(CommandContext context) {
         print("routes: " + String.join(", ", definition.routes()));
         print("targets: " + String.join(", ", definition.targets()));
         Optional<Settings> response = process.find(
-                        EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(definition.name()))
-                .map(json -> ProcessApi.bind(json, Settings.class));
+                EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(definition.name()), Settings.class);
         if (response.isEmpty()) {
             print("Run this on a load balancer to see the settings in effect.");
             return;
@@ -127,9 +126,8 @@ public record DefinitionCommands(CommandContext context) {
         SortedMap<String, Definition> all = new TreeMap<>();
         for (AdminClient client : search.all()) {
             ProcessApi process = new ProcessApi(client);
-            process.find(EffectiveConfigResources.DEFINITIONS)
-                    .ifPresent(response -> ProcessApi.bind(response, Definitions.class)
-                            .applications()
+            process.find(EffectiveConfigResources.DEFINITIONS, Definitions.class)
+                    .ifPresent(response -> response.applications()
                             .forEach(definition -> all.putIfAbsent(definition.name(), definition)));
             for (Listed own :
                     process.get(LocalApplicationResources.PATH, Listing.class).applications()) {

@@ -158,9 +158,8 @@ public record DrainCommand(CommandContext context) {
     /** Returns whether the process hosts the named application, or any application if {@code name} is empty. */
     private static boolean has(AdminClient process, Optional<String> name) {
         return new ProcessApi(process)
-                .find(DeployResources.DEPLOYS)
-                .map(listing ->
-                        ProcessApi.bind(listing, DeployResources.Listing.class).applications())
+                .find(DeployResources.DEPLOYS, DeployResources.Listing.class)
+                .map(DeployResources.Listing::applications)
                 .filter(own -> name.map(own::contains).orElse(!own.isEmpty()))
                 .isPresent();
     }

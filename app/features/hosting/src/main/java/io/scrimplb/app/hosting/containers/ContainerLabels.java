@@ -57,16 +57,12 @@ record ContainerLabels(
      * @param settings the parsed settings, with built-in defaults applied
      */
     record Labelled(Application config, ApplicationSettings settings) {
-        Labelled(Application config) {
-            this(config, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
-        }
 
         /** Describes the application's routes and who can use them. */
         String exposure() {
-            Application application = config;
-            List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
+            List<String> domains = config.domains().isEmpty() ? List.of("*") : config.domains();
             String routes = domains.stream()
-                    .flatMap(domain -> application.paths().stream().map(domain::concat))
+                    .flatMap(domain -> config.paths().stream().map(domain::concat))
                     .collect(Collectors.joining(", "));
             String limits = settings.filters().stream()
                     .flatMap(filter -> limit(filter).stream())
@@ -288,7 +284,7 @@ record ContainerLabels(
                                                                     .iterator()
                                                                     .next() + UDP_PORT));
         }
-        return new Labelled(config);
+        return new Labelled(config, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
     }
 
     private static ConfigException missing(Container container, String key, String message) {

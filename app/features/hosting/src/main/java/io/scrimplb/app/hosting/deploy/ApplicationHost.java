@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.proxy.check.CheckResult;
@@ -26,6 +27,9 @@ public interface ApplicationHost {
 
     /** Returns the containers that are the application's endpoints, if it has any. */
     Optional<Service> containers(String application);
+
+    /** Returns the service that puts the application to sleep, or empty if its definition has just been removed. */
+    Optional<Service> service(String application, SleepConfig sleep);
 
     /** Announces the applications with the overrides in {@code overlay}, such as a new port set by a deploy. */
     void use(Overlay overlay);

@@ -81,17 +81,12 @@ public final class Deploys implements Feature, MembershipEvents {
      *     this process saves no state
      * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
-    public Deploys(
-            ApplicationHost host,
-            Service.Finder services,
-            Optional<SavedState> file,
-            Worker worker,
-            LongSupplier nanoTime) {
+    public Deploys(ApplicationHost host, Optional<SavedState> file, Worker worker, LongSupplier nanoTime) {
         this.host = host;
         this.worker = worker;
         this.nanoTime = nanoTime;
         this.records = new DeployRecords(file);
-        this.sleepers = new Sleepers(host, services);
+        this.sleepers = new Sleepers(host);
     }
 
     /** Loads the deploys of earlier runs. Must be called before the first announcement. */

@@ -1,7 +1,5 @@
 package io.scrimplb.app.hosting.deploy;
 
-import io.scrimplb.app.model.application.SleepConfig;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -30,11 +28,4 @@ public interface Service {
     }
 
     CompletableFuture<Boolean> isRunning();
-
-    /** Looks up the service that runs a local application. */
-    @FunctionalInterface
-    interface Finder {
-        /** Returns the application's service, or empty if its definition has just been removed. */
-        Optional<Service> of(String application, SleepConfig sleep);
-    }
 }

@@ -23,7 +23,6 @@ final class Sleepers {
     private static final Logger log = LoggerFactory.getLogger(Sleepers.class);
 
     private final ApplicationHost host;
-    private final Service.Finder services;
     private final Problems problems = new Problems();
 
     /** Keyed by service name. */
@@ -32,9 +31,8 @@ final class Sleepers {
     private final Map<String, Sleeper> byApplication = new HashMap<>();
     private List<Problem> ofDefinitions = List.of();
 
-    Sleepers(ApplicationHost host, Service.Finder services) {
+    Sleepers(ApplicationHost host) {
         this.host = host;
-        this.services = services;
     }
 
     /**
@@ -50,7 +48,7 @@ final class Sleepers {
             SleepConfig sleep = Overlay.sleepOf(defined).orElse(null);
             if (sleep != null) {
 
-                services.of(name, sleep).ifPresent(service -> {
+                host.service(name, sleep).ifPresent(service -> {
                     String key = service.name();
                     byApplication.put(
                             name, sleepers.computeIfAbsent(key, unused -> new Sleeper(host, service, nowNanos)));

@@ -4,7 +4,6 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.admin.AdminServer;
-import io.scrimplb.app.platform.admin.AdminSettings;
 import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.platform.process.StartException;
@@ -46,7 +45,9 @@ class DrainResourcesTest {
 
     private AdminServer start(String token) throws StartException {
         return TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token, List::of),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                token,
+                List::of,
                 new AdminSources(
                         List::of,
                         out -> {},

@@ -76,7 +76,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     private final Map<String, Map<String, ApplicationUsage>> answers = new HashMap<>();
 
     SimulatedHost(Optional<SavedState> file, Application... applications) {
-        deploys = new Deploys(this, (name, sleep) -> Optional.of(this), file, worker, worker::nanoTime);
+        deploys = new Deploys(this, file, worker, worker::nanoTime);
         deploys.open(context);
         deploys.start();
         worker.repeat(ANSWERS, this::answer);
@@ -176,6 +176,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     @Override
     public List<String> sourcesOf(String application) {
         return List.of("a file");
+    }
+
+    @Override
+    public Optional<Service> service(String application, SleepConfig sleep) {
+        return Optional.of(this);
     }
 
     @Override

@@ -32,17 +32,9 @@ interface LogTarget {
             @Override
             public OutputStream open() {
                 // Write to the file descriptor directly, because System.out swallows write errors.
-                FileOutputStream descriptor = new FileOutputStream(FileDescriptor.out);
-                return new OutputStream() {
+                return new FileOutputStream(FileDescriptor.out) {
                     @Override
-                    public void write(int octet) throws IOException {
-                        descriptor.write(octet);
-                    }
-
-                    @Override
-                    public void write(byte[] octets, int offset, int length) throws IOException {
-                        descriptor.write(octets, offset, length);
-                    }
+                    public void close() {}
                 };
             }
         };

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -9,8 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,8 +55,10 @@ final class RotatedFile implements LogTarget {
         if (maxBytes > 0 && Files.isRegularFile(file) && Files.size(file) >= limit) {
             rotate();
         }
-        SeekableByteChannel opened =
-                Files.newByteChannel(file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND), permissions());
+        SeekableByteChannel opened = Files.newByteChannel(
+                file,
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
+                StateDirectory.permissions(file, "rw-r-----"));
         channel = opened;
         return Channels.newOutputStream(opened);
     }
@@ -94,14 +95,5 @@ final class RotatedFile implements LogTarget {
 
     private Path numbered(int number) {
         return file.resolveSibling(file.getFileName() + "." + number);
-    }
-
-    private FileAttribute<?>[] permissions() {
-        boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
-        return posix
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----"))
-                }
-                : new FileAttribute<?>[0];
     }
 }

@@ -6,8 +6,6 @@ import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.io.Json;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** {@code /api/v1/doctor}: checks this process and its environment. Stateless. */
@@ -46,10 +44,12 @@ public final class DoctorResource {
      * @param role {@code lb} or {@code backend}
      */
     public static Resource of(String role, Doctor doctor) {
-        return new Resource("GET", "/api/v1/doctor", Access.READ, request -> {
-            String findings = Json.text(
-                    new Findings(role, doctor.run().stream().map(Entry::of).toList()));
-            return Reply.json(200, findings.getBytes(StandardCharsets.UTF_8));
-        });
+        return new Resource(
+                "GET",
+                "/api/v1/doctor",
+                Access.READ,
+                request -> Reply.json(
+                        200,
+                        new Findings(role, doctor.run().stream().map(Entry::of).toList())));
     }
 }

@@ -1,7 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
@@ -70,12 +69,7 @@ final class ApplicationDetails {
     }
 
     private void copy(JsonNode from, String list, Predicate<JsonNode> wanted) {
-        ArrayNode to = all.putArray(list);
-        for (JsonNode entry : from.path(list)) {
-            if (wanted.test(entry)) {
-                to.add(entry);
-            }
-        }
+        from.path(list).valueStream().filter(wanted).forEach(all.putArray(list)::add);
     }
 
     JsonNode json() {

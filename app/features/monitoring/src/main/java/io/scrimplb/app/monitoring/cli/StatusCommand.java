@@ -75,17 +75,18 @@ public record StatusCommand(CommandContext context) {
         List<ApplicationEntry> applications = reader.applications(all);
         String sentence =
                 fleet.isBackend() ? backendSentence(fleet, applications) : StatusSummary.sentence(fleet, applications);
-        Optional<BanCounts> bans =
-                process.find("/api/v1/bans?limit=0").map(page -> ProcessApi.bind(page, BanCounts.class));
+        Optional<BanCounts> bans = process.find("/api/v1/bans?limit=0", BanCounts.class);
         bans.ifPresent(counts -> all.set("bans", Json.tree(counts)));
-        List<ClosedRoute> closed = process.find(ClosedRouteResource.PATH)
-                .map(page ->
-                        ProcessApi.bind(page, ClosedRouteResource.Listing.class).routes())
+        List<ClosedRoute> closed = process.find(ClosedRouteResource.PATH, ClosedRouteResource.Listing.class)
+                .map(ClosedRouteResource.Listing::routes)
                 .orElse(List.of());
         closed.stream().map(Json::tree).forEach(all.putArray("closed-routes")::add);
         if (!json) {
             print(fleet, applications, sentence);
-            printClosedRoutes(closed);
+            printSection(
+                    "CLOSED ROUTES",
+                    closed.stream().map(ClosedRoute::description).toList(),
+                    MAX_ROWS);
             bans.ifPresent(this::printBans);
 
         } else {
@@ -116,40 +117,30 @@ public record StatusCommand(CommandContext context) {
         members.lines().forEach(out::println);
         printOmitted(fleet.machines(), out);
         List<String> versions = applications.stream()
-                .flatMap(application -> StatusSummary.versions(application).stream()
-                        .map(text -> "- " + application.name() + " " + text))
+                .flatMap(application ->
+                        StatusSummary.versions(application).stream().map(text -> application.name() + " " + text))
                 .toList();
-        if (!versions.isEmpty()) {
-            out.println();
-            out.println("VERSIONS");
-            first(versions).forEach(out::println);
-            printOmitted(versions, out);
-        }
+        printSection("VERSIONS", versions, MAX_ROWS);
         // The first line has the first problem.
-        if (fleet.problems().size() > 1) {
-            out.println();
-            out.println("OTHER PROBLEMS");
-            fleet.problems().stream()
-                    .limit(MAX_PROBLEMS)
-                    .skip(1)
-                    .forEach(problem ->
-                            out.println("- " + (problem.isError() ? "error: " : "warning: ") + problem.sentence()));
-            if (fleet.problems().size() > MAX_PROBLEMS) {
-                out.println(omitted(fleet.problems().size() - MAX_PROBLEMS));
-            }
-        }
+        List<String> problems = fleet.problems().stream()
+                .skip(1)
+                .map(problem -> (problem.isError() ? "error: " : "warning: ") + problem.sentence())
+                .toList();
+        printSection("OTHER PROBLEMS", problems, MAX_PROBLEMS - 1);
         if (fleet.isBackend()) {
             out.println();
             out.println("Run this command on a load balancer to see traffic and the applications of other backends.");
         }
     }
 
-    private void printClosedRoutes(List<ClosedRoute> closed) {
-        if (!closed.isEmpty()) {
+    private void printSection(String title, List<String> items, int limit) {
+        if (!items.isEmpty()) {
             context.out().println();
-            context.out().println("CLOSED ROUTES");
-            first(closed).forEach(route -> context.out().println("- " + route.description()));
-            printOmitted(closed, context.out());
+            context.out().println(title);
+            items.stream().limit(limit).forEach(item -> context.out().println("- " + item));
+            if (items.size() > limit) {
+                context.out().println(omitted(items.size() - limit));
+            }
         }
     }
 

@@ -52,11 +52,7 @@ public final class Doctor {
     private @Nullable CompletableFuture<List<Problem>> running;
 
     Doctor(List<Check> checks) {
-        this(checks, LIMIT);
-    }
-
-    Doctor(List<Check> checks, Duration limit) {
-        this(List::of, () -> checks, limit);
+        this(List::of, () -> checks, LIMIT);
     }
 
     /**

@@ -86,7 +86,8 @@ public final class FleetView implements Feature {
     private final Worker worker = Worker.named("fleet");
     private final UsageReports usage;
     private final EventLog events;
-    private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
+    /** Ordered by the time of the last use. */
+    private final Map<String, CacheEntry> cache = new LinkedHashMap<>(MAX_CACHED, 1, true);
 
     /** @param sendsAlerts see {@link ProblemReport#sendsAlerts} */
     public FleetView(
@@ -219,11 +220,7 @@ public final class FleetView implements Feature {
 
     private CacheEntry cached(String query) {
         synchronized (cache) {
-            CacheEntry found = cache.remove(query);
-            if (found == null) {
-                found = new CacheEntry();
-            }
-            cache.put(query, found);
+            CacheEntry found = cache.computeIfAbsent(query, first -> new CacheEntry());
             if (cache.size() > MAX_CACHED) {
                 cache.remove(cache.keySet().iterator().next());
             }

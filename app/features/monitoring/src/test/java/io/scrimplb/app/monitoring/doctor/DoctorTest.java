@@ -29,7 +29,8 @@ class DoctorTest {
     @Tag(Part.TIMING)
     void aCheckThatFailsOrHangsIsUnknownAndTheOthersCount() {
         Doctor doctor = new Doctor(
-                List.of(
+                List::of,
+                () -> List.of(
                         new Check("broken", () -> {
                             throw new IOException("no disk");
                         }),

@@ -3,7 +3,7 @@ package io.scrimplb.app.platform.config.file;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,18 +51,11 @@ public final class FileReplacement implements Closeable {
         // directory could replace our temporary file with a link, and trick us into changing the owner of its target.
         PosixFileAttributeView view =
                 Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-        FileAttribute<?>[] onlyOwner = view == null
-                ? new FileAttribute<?>[0]
-                : new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-                };
+        FileAttribute<?>[] onlyOwner = StateDirectory.permissions(draft, "rw-------");
         try (FileChannel out =
                 FileChannel.open(draft, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), onlyOwner)) {
             boolean keepsOwner = view == null || copyPermissions(view);
-            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
-            while (bytes.hasRemaining()) {
-                out.write(bytes);
-            }
+            Channels.newOutputStream(out).write(text.getBytes(StandardCharsets.UTF_8));
             out.force(true);
             return keepsOwner;
         }

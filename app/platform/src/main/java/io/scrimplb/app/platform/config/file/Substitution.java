@@ -99,18 +99,11 @@ public final class Substitution {
     }
 
     private String replace(ConfigNode.Scalar scalar, String path) {
-        Matcher matcher = REFERENCE.matcher(scalar.text());
-        StringBuilder result = new StringBuilder();
-        while (matcher.find()) {
-            String replacement = matcher.group();
-            if (replacement.startsWith("$$")) {
-                replacement = replacement.substring(1);
-            } else {
-                replacement = value(matcher.group(1), scalar.origin(), path);
-            }
-            matcher.appendReplacement(result, Matcher.quoteReplacement(replacement));
-        }
-        return matcher.appendTail(result).toString();
+        return REFERENCE.matcher(scalar.text()).replaceAll(reference -> {
+            boolean escaped = reference.group().startsWith("$$");
+            return Matcher.quoteReplacement(
+                    escaped ? reference.group().substring(1) : value(reference.group(1), scalar.origin(), path));
+        });
     }
 
     private String value(String name, ValueOrigin origin, String path) {

@@ -8,7 +8,6 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.app.platform.certificates.CertificateFileContent;
 import io.scrimplb.app.platform.certificates.CertificateFileException;
-import io.scrimplb.app.platform.config.TlsConfig;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,11 +33,9 @@ public final class CertificateFiles {
     public static Check check(LoadedConfig loaded, Instant now) {
         ProblemList problems = new ProblemList();
         List<String> warnings = new ArrayList<>();
-        for (TlsConfig.Certificate certificate :
-                loaded.config().loadBalancer().tls().certificates()) {
-            CertificateFile file = new CertificateFile(certificate.chain(), certificate.key());
+        for (CertificateFile file : loaded.config().loadBalancer().tls().certificates()) {
             List<CertificateFileException> obstacles = CertificateFileContent.obstacles(file);
-            obstacles.forEach(obstacle -> add(obstacle, certificate, loaded, problems));
+            obstacles.forEach(obstacle -> add(obstacle, file, loaded, problems));
             if (!obstacles.isEmpty()) {
                 continue;
             }
@@ -48,17 +45,14 @@ public final class CertificateFiles {
                         .notes(now)
                         .forEach(warning -> warnings.add(file.name() + ": " + warning));
             } catch (CertificateFileException bad) {
-                add(bad, certificate, loaded, problems);
+                add(bad, file, loaded, problems);
             }
         }
         return new Check(problems.list(), warnings);
     }
 
     private static void add(
-            CertificateFileException bad,
-            TlsConfig.Certificate certificate,
-            LoadedConfig loaded,
-            ProblemList problems) {
+            CertificateFileException bad, CertificateFile certificate, LoadedConfig loaded, ProblemList problems) {
         String file = bad.file().toString();
         String what = bad.file().equals(certificate.chain()) ? "chain" : "key";
         EffectiveValue named = loaded.values().stream()

@@ -84,12 +84,7 @@ public final class ConfigLoader {
         Substitution substitution = new Substitution(environment, schema::isSecret, problems);
         Mapping tree = fileLayer(file, request.role(), substitution, problems);
         failOn(problems, !tree.entries().isEmpty());
-        tree = LayerMerge.merge(
-                schema,
-                new EnvironmentLayer(schema, environment, problems).read(request.role(), substitution.referenced()),
-                tree);
-        tree = request.overrides().over(schema, tree);
-        return read(request, file, tree, substitution, problems);
+        return read(request, file, withUpperLayers(tree, request, substitution, problems), substitution, problems);
     }
 
     /**
@@ -110,12 +105,16 @@ public final class ConfigLoader {
         Optional<Path> file = file(request, ignored);
         Substitution substitution = new Substitution(environment, schema::isSecret, ignored);
         Mapping tree = fileLayer(file, request.role(), substitution, ignored);
-        tree = LayerMerge.merge(
-                schema,
-                new EnvironmentLayer(schema, environment, ignored).read(request.role(), substitution.referenced()),
-                tree);
-        return read(
-                request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
+        Mapping all = withUpperLayers(tree, request, substitution, ignored);
+        return read(request, file, locating(all, ""), substitution, new ProblemList());
+    }
+
+    /** Applies the environment and then the flags to the content of the file. */
+    private Mapping withUpperLayers(
+            Mapping file, LoadRequest request, Substitution substitution, ProblemList problems) {
+        Mapping variables =
+                new EnvironmentLayer(schema, environment, problems).read(request.role(), substitution.referenced());
+        return request.overrides().over(schema, LayerMerge.merge(schema, variables, file));
     }
 
     private static boolean locates(String path) {

@@ -4,7 +4,7 @@ import io.scrimplb.io.IoErrorText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +16,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -134,16 +133,14 @@ public final class StateDirectory {
 
     /** Returns the sorted names of all files with the given suffix. */
     public List<String> names(String ending) throws IOException {
-        List<String> names = new ArrayList<>();
         try (Stream<Path> files = Files.list(directory)) {
-            files.map(file -> String.valueOf(file.getFileName()))
+            return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(name -> name.endsWith(ending))
                     .sorted()
-                    .forEach(names::add);
+                    .toList();
         } catch (NoSuchFileException e) {
             return List.of();
         }
-        return names;
     }
 
     /** Creates or replaces a file. It is on disk when this returns. */
@@ -153,20 +150,14 @@ public final class StateDirectory {
 
     /** Like {@link #write(String, String)}, for content that is too large to be held in memory. */
     public void write(String name, InputStream content) throws IOException {
-        make();
+        hold();
         Path file = directory.resolve(name);
         Path fresh = directory.resolve(name + FRESH);
         // Delete any temporary file left by a crash. Reusing it would keep its permissions, which may be wrong.
         Files.deleteIfExists(fresh);
         boolean done = false;
         try (FileChannel out = FileChannel.open(fresh, CREATE, permissions(fresh, FILE))) {
-            byte[] buffer = new byte[16 * 1024];
-            for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
-                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, count);
-                while (bytes.hasRemaining()) {
-                    out.write(bytes);
-                }
-            }
+            content.transferTo(Channels.newOutputStream(out));
             out.force(true);
             done = true;
         } finally {
@@ -197,7 +188,7 @@ public final class StateDirectory {
      * @return the new path
      */
     public Path setAside(String name) throws IOException {
-        make();
+        hold();
         Path aside = directory.resolve(name + UNREADABLE);
         for (int number = 2; Files.exists(aside); number++) {
             aside = directory.resolve(name + UNREADABLE + "-" + number);
@@ -206,7 +197,7 @@ public final class StateDirectory {
     }
 
     public void delete(String name) throws IOException {
-        make();
+        hold();
         Files.deleteIfExists(directory.resolve(name));
     }
 
@@ -216,17 +207,6 @@ public final class StateDirectory {
      * @throws IOException if the directory cannot be created or another process holds the lock
      */
     public void hold() throws IOException {
-        make();
-    }
-
-    /** Releases the lock, so that another process can write. */
-    public void close() {
-        if (lock != null) {
-            lock.release();
-        }
-    }
-
-    private void make() throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory, permissions(directory, DIRECTORY));
         } else if (isPosix(directory)
@@ -236,6 +216,13 @@ public final class StateDirectory {
         }
         if (lock != null) {
             lock.hold();
+        }
+    }
+
+    /** Releases the lock, so that another process can write. */
+    public void close() {
+        if (lock != null) {
+            lock.release();
         }
     }
 
@@ -251,8 +238,12 @@ public final class StateDirectory {
         }
     }
 
-    /** Returns the file attributes for the given permissions, or none on a file system without POSIX permissions. */
-    private static FileAttribute<?>[] permissions(Path path, String text) {
+    /**
+     * Returns the attributes that give a new file or directory its permissions, if its file system supports them.
+     *
+     * @param text such as {@code rw-------}
+     */
+    public static FileAttribute<?>[] permissions(Path path, String text) {
         return isPosix(path)
                 ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text))}
                 : new FileAttribute<?>[0];

@@ -15,15 +15,11 @@ final class RevisionCodec {
             new Codec<Revision>(RevisionCodec::encode, RevisionCodec::decode).lines();
 
     /** Decodes each revision as a history of its own. Merging them restores the original. */
-    static final Codec<List<DocumentHistory>> HISTORIES = new Codec<>(
-            histories -> REVISIONS
-                    .encoder()
-                    .apply(histories.stream()
-                            .flatMap(history -> history.revisions().stream())
-                            .toList()),
-            text -> REVISIONS.decoder().decode(text).stream()
-                    .map(DocumentHistory::of)
-                    .toList());
+    static final Codec<List<DocumentHistory>> HISTORIES = REVISIONS.map(
+            histories -> histories.stream()
+                    .flatMap(history -> history.revisions().stream())
+                    .toList(),
+            revisions -> revisions.stream().map(DocumentHistory::of).toList());
 
     private record Line(
             String id,

@@ -161,7 +161,14 @@ final class LocalTargetSchemaTest {
                 .toList();
 
         List<Application> applications = Loading.nothing()
-                .flags(new Overrides(List.of(), flags, Optional.empty(), Optional.empty()))
+                .flags(new Overrides(
+                        List.of(),
+                        flags,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false))
                 .load()
                 .config()
                 .backend()

@@ -41,7 +41,14 @@ class ConfigLoaderTest {
                         "{\"admin-address\": \"127.0.0.1:1\", \"port\": 2, \"cluster-name\": \"c\"}")
                 .with("SCRIMP_ADMIN_ADDRESS", "127.0.0.1:3")
                 .with("SCRIMP_PORT", "4")
-                .flags(new Overrides(List.of(), List.of(), Optional.of("127.0.0.1:5"), Optional.empty()))
+                .flags(new Overrides(
+                        List.of(),
+                        List.of(),
+                        Optional.of("127.0.0.1:5"),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false))
                 .load();
 
         assertThat(loaded.values())
@@ -220,7 +227,13 @@ class ConfigLoaderTest {
                         directory, "scrimp.json", "{\"provider\": \"s3\", \"provider-config\": {\"bucket\": \"b\"}}")
                 .as(Role.BACKEND)
                 .flags(new Overrides(
-                        List.of("10.0.0.1", "[fd00::1]:9998"), List.of(), Optional.empty(), Optional.empty()))
+                        List.of("10.0.0.1", "[fd00::1]:9998"),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false))
                 .load()
                 .config()
                 .seedSource();
@@ -256,7 +269,10 @@ class ConfigLoaderTest {
                         List.of(),
                         List.of(ApplicationFlag.parse("b=3"), ApplicationFlag.parse("c=4,c.example.com@8443")),
                         Optional.empty(),
-                        Optional.empty()))
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        false))
                 .load()
                 .config()
                 .backend()

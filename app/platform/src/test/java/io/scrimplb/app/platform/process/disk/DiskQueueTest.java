@@ -134,7 +134,7 @@ final class DiskQueueTest {
     }
 
     private void hang(Duration timeout) {
-        queue = new DiskQueue("test", timeout);
+        queue = new DiskQueue("test", timeout, DiskQueue.MAX_THREADS);
         for (int i = 0; i < DiskQueue.MAX_THREADS; i++) {
             queue.execute(disk::acquireUninterruptibly);
         }

@@ -100,19 +100,14 @@ public final class EngineClient implements AutoCloseable {
         return send(HttpMethod.GET, path, new Exchange(null), ANSWER);
     }
 
-    /** Starts a container. Succeeds if it is already running. */
-    public CompletableFuture<?> start(String id) {
-        return send(HttpMethod.POST, "/containers/" + id + "/start", new Exchange(null), CHANGE);
-    }
-
-    /** Stops a container, and completes when it has exited. Succeeds if it is already stopped. */
-    public CompletableFuture<?> stop(String id) {
-        return send(HttpMethod.POST, "/containers/" + id + "/stop", new Exchange(null), CHANGE);
-    }
-
-    /** Restarts a container. Unlike {@link #stop}, this keeps a container that was created with {@code --rm}. */
-    public CompletableFuture<?> restart(String id) {
-        return send(HttpMethod.POST, "/containers/" + id + "/restart", new Exchange(null), CHANGE);
+    /**
+     * Changes the state of a container. Succeeds if the container is already in that state.
+     *
+     * @param verb {@code start}; {@code stop}, which completes when the container has exited; or {@code restart}, which
+     *     unlike {@code stop} keeps a container that was created with {@code --rm}
+     */
+    public CompletableFuture<?> change(String id, String verb) {
+        return send(HttpMethod.POST, "/containers/" + id + "/" + verb, new Exchange(null), CHANGE);
     }
 
     /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
