@@ -194,17 +194,9 @@ final class CompiledRoutes {
     }
 
     private Set<String> listenersOnlyOneHas(Set<String> httpListeners) {
-        Set<String> difference = new HashSet<>();
-        for (String listener : httpListeners) {
-            if (!listeners.containsKey(listener)) {
-                difference.add(listener);
-            }
-        }
-        for (String listener : listeners.keySet()) {
-            if (!httpListeners.contains(listener)) {
-                difference.add(listener);
-            }
-        }
+        Set<String> difference = new HashSet<>(httpListeners);
+        difference.addAll(listeners.keySet());
+        difference.removeIf(listener -> httpListeners.contains(listener) && listeners.containsKey(listener));
         return difference;
     }
 

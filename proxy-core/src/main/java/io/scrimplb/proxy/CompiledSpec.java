@@ -207,10 +207,7 @@ final class CompiledSpec {
         Map<ListenerHandle, Upstream> sessions = new HashMap<>();
         handles.forEach((handle, listener) -> {
             if (listener instanceof TcpListenerSpec tcp) {
-                Upstream upstream = upstreams.byName().get(tcp.upstream());
-                if (upstream != null) {
-                    sessions.put(handle, upstream);
-                }
+                keep(handle, upstreams.byName().get(tcp.upstream()), sessions);
             } else if (listener instanceof UdpListenerSpec udp) {
                 keep(handle, upstreams.byName().get(udp.upstream()), sessions);
             } else if (listener instanceof HttpListenerSpec spec) {
@@ -302,10 +299,6 @@ final class CompiledSpec {
 
     List<RateLimit> rateLimits() {
         return upstreams.rateLimits();
-    }
-
-    Collection<EndpointCounters> endpointCounters() {
-        return endpointCounters(name -> true);
     }
 
     Collection<EndpointCounters> endpointCounters(Predicate<String> applications) {
@@ -415,10 +408,6 @@ final class CompiledSpec {
     }
 
     Collection<ApplicationCounters> applicationCounters() {
-        List<ApplicationCounters> all = new ArrayList<>();
-        for (Upstream upstream : upstreams.all()) {
-            all.add(upstream.counters());
-        }
-        return all;
+        return upstreams.all().stream().map(Upstream::counters).toList();
     }
 }

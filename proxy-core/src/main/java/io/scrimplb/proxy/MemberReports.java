@@ -8,7 +8,6 @@ import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Prober;
-import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
@@ -22,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -289,16 +287,8 @@ public final class MemberReports {
     }
 
     private void runAfterEachLoop(Runnable next) {
-        List<Loop> all = loops.loops();
-        AtomicInteger left = new AtomicInteger(all.size());
         try {
-            for (Loop loop : all) {
-                loop.executor().execute(() -> {
-                    if (left.decrementAndGet() == 0) {
-                        next.run();
-                    }
-                });
-            }
+            loops.runAfterEachLoop(next);
         } catch (RejectedExecutionException e) {
             log.trace("the proxy has already been closed");
         }

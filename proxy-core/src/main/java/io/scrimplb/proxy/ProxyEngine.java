@@ -494,13 +494,6 @@ public final class ProxyEngine implements ProxyServer {
     /**
      * Explains how a request would be handled now, without side effects. This may take tens of milliseconds, so it must
      * not be called on an event loop.
-     */
-    public Explanation explain(HypotheticalRequest request) {
-        return explain(request, UnaryOperator.identity());
-    }
-
-    /**
-     * Like {@link #explain(HypotheticalRequest)}, but with custom names for the endpoints.
      *
      * @param labels maps an endpoint's address to the name shown in the explanation
      */
@@ -603,9 +596,7 @@ public final class ProxyEngine implements ProxyServer {
         }
         // Abort each connection before stopping the event loops. Stopping a loop would close its sockets too, but the
         // connections would not get to release their buffers.
-        for (Loop loop : loops.loops()) {
-            loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
-        }
+        loops.forEachSweepable(Sweepable::abort);
         await(System.nanoTime() + ABORT_NANOS, this::isIdle);
         tunnels.close();
         loops.close();
@@ -616,11 +607,6 @@ public final class ProxyEngine implements ProxyServer {
         @Override
         public Collection<RequestCounters> requests() {
             return compiled.requestCounters();
-        }
-
-        @Override
-        public Collection<EndpointCounters> endpoints() {
-            return compiled.endpointCounters();
         }
 
         @Override

@@ -22,7 +22,6 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -115,8 +114,7 @@ final class RequestWarmUp {
             return send(loops, openProxy(loops, tls), REQUESTS, limit, stop);
         } finally {
             // Abort connections through their handlers, which release their buffers.
-            Loop loop = loops.loops().get(0);
-            loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
+            loops.forEachSweepable(Sweepable::abort);
             loops.close();
         }
     }

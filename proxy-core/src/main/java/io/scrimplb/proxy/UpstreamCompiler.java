@@ -189,12 +189,9 @@ final class UpstreamCompiler {
     }
 
     private static boolean runsScripts(List<EndpointSpec> endpoints) {
-        for (EndpointSpec endpoint : endpoints) {
-            if (endpoint.content().isPresent() && endpoint.content().get().scripts()) {
-                return true;
-            }
-        }
-        return false;
+        return endpoints.stream()
+                .flatMap(endpoint -> endpoint.content().stream())
+                .anyMatch(content -> content.scripts());
     }
 
     private static List<String> substitutes(List<EndpointSpec> endpoints) {

@@ -93,7 +93,7 @@ final class CompiledSpecTest {
                         .toList());
         seen.put(
                 "endpoint counters",
-                compiled.endpointCounters().stream()
+                compiled.endpointCounters(application -> true).stream()
                         .map(counters -> counters.application() + " " + counters.backend())
                         .sorted()
                         .toList());

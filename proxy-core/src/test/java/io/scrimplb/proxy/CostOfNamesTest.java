@@ -143,7 +143,7 @@ final class CostOfNamesTest {
         long before = LiveHeap.bytes();
         CompiledSpec compiled = CompiledSpec.empty(LOOPS, NO_TLS).next(spec);
         long bytes = LiveHeap.bytes() - before;
-        assertThat(compiled.endpointCounters()).hasSize(2 * MEASURED);
+        assertThat(compiled.endpointCounters(application -> true)).hasSize(2 * MEASURED);
         kept.add(List.of(spec, compiled));
         return bytes;
     }

@@ -142,7 +142,7 @@ final class RoutingScaleTest {
         CompiledSpec compiled = CompiledSpec.empty(LOOPS, NO_TLS).next(spec);
         long bytes = LiveHeap.bytes() - before;
         assertThat(table(compiled).size()).isEqualTo(MANY * ManyApplications.ROUTES_EACH);
-        assertThat(compiled.endpointCounters()).hasSize(MANY * endpointsEach);
+        assertThat(compiled.endpointCounters(application -> true)).hasSize(MANY * endpointsEach);
         assertThat(spec.upstreams()).hasSize(MANY);
         return bytes;
     }

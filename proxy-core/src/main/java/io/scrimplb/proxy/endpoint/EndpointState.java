@@ -56,10 +56,6 @@ public final class EndpointState {
 
     private final @Nullable LocalEndpoint local;
 
-    public EndpointState(EndpointCounters counters) {
-        this(counters, null);
-    }
-
     public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local) {
         this.counters = counters;
         this.local = local;

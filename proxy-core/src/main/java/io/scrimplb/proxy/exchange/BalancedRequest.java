@@ -3,8 +3,6 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.ForwardedClient;
-import io.scrimplb.proxy.http.HeaderField;
-import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
@@ -27,8 +25,7 @@ record BalancedRequest(RequestHead head, InetAddress peer, NetworkSet trusted) i
 
     @Override
     public @Nullable String header(String name) {
-        int line = find(name.toLowerCase(Locale.ROOT));
-        return line < 0 ? null : head.value(line);
+        return head.firstValue(name.toLowerCase(Locale.ROOT));
     }
 
     @Override
@@ -45,17 +42,5 @@ record BalancedRequest(RequestHead head, InetAddress peer, NetworkSet trusted) i
     @Override
     public String path() {
         return head.text(head.pathStart, head.pathEnd);
-    }
-
-    /** Returns the index of the first header with the given lower-case name, or -1 if there is none. */
-    private int find(String lowerName) {
-        HeaderLines lines = head.lines;
-        for (int i = 0; i < lines.count; i++) {
-            if (lines.nameEnd[i] - lines.nameStart[i] == lowerName.length()
-                    && HeaderField.is(head.bytes, lines.nameStart[i], lowerName)) {
-                return i;
-            }
-        }
-        return -1;
     }
 }

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -199,10 +200,7 @@ final class ExplanationBuilder {
     }
 
     Explanation build() {
-        Fate end = fate;
-        if (end == null) {
-            throw new IllegalStateException("the request is incomplete");
-        }
+        Fate end = Objects.requireNonNull(fate, "the request is incomplete");
         return new Explanation(
                 request.url(), listener, certificate, filters, route, otherRoutes, upstream, end, advice);
     }

@@ -87,9 +87,7 @@ public final class ChildRewrites {
         return filters.stream().flatMap(spec -> {
             boolean ofSomePaths = spec instanceof ConditionalSpec conditional
                     && conditional.when().readsPath();
-            return spec.unconditional() instanceof RewriteSpec rewrite
-                            && !rewrite.whole()
-                            && !rewrite.path().isEmpty()
+            return spec.unconditional() instanceof RewriteSpec rewrite && rewrite.replacesPrefix()
                     ? rewrite.prefixes().stream().map(prefix -> new Replacement(prefix, rewrite.path(), !ofSomePaths))
                     : Stream.empty();
         });

@@ -236,9 +236,7 @@ public final class FilterChain {
     private static List<ConditionalFilter.PrefixRewrite> prefixRewrites(List<FilterSpec> specs) {
         List<ConditionalFilter.PrefixRewrite> rewrites = new ArrayList<>();
         for (FilterSpec spec : specs) {
-            if (spec.unconditional() instanceof RewriteSpec rewrite
-                    && !rewrite.whole()
-                    && !rewrite.path().isEmpty()) {
+            if (spec.unconditional() instanceof RewriteSpec rewrite && rewrite.replacesPrefix()) {
                 boolean ofSomePaths = spec instanceof ConditionalSpec conditional
                         && conditional.when().readsPath();
                 rewrites.add(new ConditionalFilter.PrefixRewrite(new RewriteFilter(rewrite), !ofSomePaths));
@@ -273,9 +271,7 @@ public final class FilterChain {
             targetChars += replacement.to().length();
         }
         for (FilterSpec spec : specs) {
-            if (spec.unconditional() instanceof RewriteSpec rewrite
-                    && !rewrite.whole()
-                    && !rewrite.path().isEmpty()) {
+            if (spec.unconditional() instanceof RewriteSpec rewrite && rewrite.replacesPrefix()) {
                 rewrites++;
                 targetChars += rewrite.path().length();
             }

@@ -3,7 +3,6 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -141,7 +140,7 @@ public final class ValueTemplate {
             case HOST -> head.host();
             case USER -> user;
             case PATH -> path(head);
-            default -> text(head, head.pathEnd, head.targetEnd);
+            default -> head.text(head.pathEnd, head.targetEnd);
         };
     }
 
@@ -153,10 +152,6 @@ public final class ValueTemplate {
         while (start < head.pathEnd && (head.bytes[start] == '/' || head.bytes[start] == '\\')) {
             start++;
         }
-        return "/" + text(head, start, head.pathEnd);
-    }
-
-    private static String text(RequestHead head, int start, int end) {
-        return new String(head.bytes, start, end - start, StandardCharsets.ISO_8859_1);
+        return "/" + head.text(start, head.pathEnd);
     }
 }

@@ -284,10 +284,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public Channel detach() {
-        Channel open = channel;
-        if (open == null) {
-            throw new IllegalStateException("not connected");
-        }
+        Channel open = Objects.requireNonNull(channel, "not connected");
         exchange = null;
         open.pipeline().remove(this);
         return open;

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.loop.SweepableHandler;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -305,26 +306,14 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     }
 
     final ChannelHandlerContext context() {
-        ChannelHandlerContext present = ctx;
-        if (present == null) {
-            throw new IllegalStateException("not in a pipeline");
-        }
-        return present;
+        return Objects.requireNonNull(ctx, "not in a pipeline");
     }
 
     final H2Codec codec() {
-        H2Codec present = codec;
-        if (present == null) {
-            throw new IllegalStateException("not connected");
-        }
-        return present;
+        return Objects.requireNonNull(codec, "not connected");
     }
 
     final H2Streams<S> streams() {
-        H2Streams<S> present = streams;
-        if (present == null) {
-            throw new IllegalStateException("not connected");
-        }
-        return present;
+        return Objects.requireNonNull(streams, "not connected");
     }
 }

@@ -170,11 +170,7 @@ final class HpackWriter implements ResponseFields.Sink {
     /** Writes a field with a non-negative numeric value. */
     void writeField(int staticName, long value) {
         byte[] digits = Long.toString(value).getBytes(US_ASCII);
-        reserve(digits.length + 12);
-        writeInteger(FOUR_BITS, staticName);
-        writeInteger(SEVEN_BITS, digits.length);
-        System.arraycopy(digits, 0, bytes, length, digits.length);
-        length += digits.length;
+        writeField(staticName, digits, 0, digits.length);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.h2;
 import static io.scrimplb.proxy.h2.HpackWriter.until;
 
 import io.scrimplb.proxy.exchange.OutgoingRequest;
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderField;
 
 /**
@@ -45,9 +46,9 @@ final class RequestEncoder {
     }
 
     private void writeMethod(byte[] b, int end) {
-        if (is(b, end, "GET")) {
+        if (Ascii.equalsExactly(b, 0, end, "GET")) {
             out.writeIndexed(METHOD_GET);
-        } else if (is(b, end, "POST")) {
+        } else if (Ascii.equalsExactly(b, 0, end, "POST")) {
             out.writeIndexed(METHOD_POST);
         } else {
             out.writeField(METHOD_GET, b, 0, end);
@@ -84,18 +85,5 @@ final class RequestEncoder {
             };
             at = passes ? out.writeLine(b, at, colon) : until(b, colon, '\n') + 1;
         }
-    }
-
-    /** Returns whether the first {@code end} bytes equal the word, case-sensitively. */
-    private static boolean is(byte[] b, int end, String word) {
-        if (end != word.length()) {
-            return false;
-        }
-        for (int i = 0; i < end; i++) {
-            if (b[i] != word.charAt(i)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

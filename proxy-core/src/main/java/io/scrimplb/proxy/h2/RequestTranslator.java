@@ -269,15 +269,6 @@ public final class RequestTranslator {
 
     /** Compares a value, case-sensitively. */
     private static boolean valueIs(FieldSection in, int field, String word) {
-        int from = in.valueStart[field];
-        if (in.valueEnd[field] - from != word.length()) {
-            return false;
-        }
-        for (int i = 0; i < word.length(); i++) {
-            if (in.bytes[from + i] != word.charAt(i)) {
-                return false;
-            }
-        }
-        return true;
+        return Ascii.equalsExactly(in.bytes, in.valueStart[field], in.valueEnd[field], word);
     }
 }

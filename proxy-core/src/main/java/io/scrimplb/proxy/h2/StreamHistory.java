@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.h2;
 
+import java.util.BitSet;
+
 /**
  * Remembers which recent streams the peer opened and which streams we reset. Not thread-safe.
  *
@@ -10,28 +12,26 @@ final class StreamHistory {
     /** Number of streams tracked. This is a power of two that exceeds the concurrent stream limit. */
     private static final int REMEMBERED = 256;
 
-    private static final int WORD_BITS = 64;
-
-    private final long[] used = new long[REMEMBERED / WORD_BITS];
-    private final long[] reset = new long[REMEMBERED / WORD_BITS];
+    private final BitSet used = new BitSet(REMEMBERED);
+    private final BitSet reset = new BitSet(REMEMBERED);
     private int last = -1;
 
     /** Records that a stream was opened. Stream IDs increase in steps of two. */
     void opened(int streamId) {
         int number = streamId >>> 1;
         for (int skipped = Math.max(last + 1, number - REMEMBERED + 1); skipped < number; skipped++) {
-            set(used, skipped, false);
-            set(reset, skipped, false);
+            used.clear(skipped % REMEMBERED);
+            reset.clear(skipped % REMEMBERED);
         }
-        set(used, number, true);
-        set(reset, number, false);
+        used.set(number % REMEMBERED);
+        reset.clear(number % REMEMBERED);
         last = number;
     }
 
     /** Records that a stream was reset locally. */
     void reset(int streamId) {
         if (remembers(streamId)) {
-            set(reset, streamId >>> 1, true);
+            reset.set((streamId >>> 1) % REMEMBERED);
         }
     }
 
@@ -40,30 +40,15 @@ final class StreamHistory {
      * have been opened.
      */
     boolean wasUsed(int streamId) {
-        return !remembers(streamId) || get(used, streamId >>> 1);
+        return !remembers(streamId) || used.get((streamId >>> 1) % REMEMBERED);
     }
 
     /** Returns true if the stream was reset locally, or is too old to be tracked. */
     boolean wasReset(int streamId) {
-        return !remembers(streamId) || get(reset, streamId >>> 1);
+        return !remembers(streamId) || reset.get((streamId >>> 1) % REMEMBERED);
     }
 
     private boolean remembers(int streamId) {
         return last - (streamId >>> 1) < REMEMBERED;
-    }
-
-    private static void set(long[] bits, int number, boolean to) {
-        int at = number % REMEMBERED;
-        long mask = 1L << (at % WORD_BITS);
-        if (to) {
-            bits[at / WORD_BITS] |= mask;
-        } else {
-            bits[at / WORD_BITS] &= ~mask;
-        }
-    }
-
-    private static boolean get(long[] bits, int number) {
-        int at = number % REMEMBERED;
-        return (bits[at / WORD_BITS] >>> (at % WORD_BITS) & 1) != 0;
     }
 }

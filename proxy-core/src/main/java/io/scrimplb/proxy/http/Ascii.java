@@ -64,6 +64,19 @@ public final class Ascii {
         return end - start == word.length() && HeaderField.is(b, start, word);
     }
 
+    /** Returns whether the range is {@code word}, in exactly that case. */
+    public static boolean equalsExactly(byte[] b, int start, int end, String word) {
+        if (end - start != word.length()) {
+            return false;
+        }
+        for (int i = 0; i < word.length(); i++) {
+            if (b[start + i] != word.charAt(i)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Returns whether a byte range starts with a word, ignoring case. */
     public static boolean startsWith(byte[] b, int start, int end, String word) {
         return end - start >= word.length() && HeaderField.is(b, start, word);

@@ -53,21 +53,11 @@ final class IdempotentMethods {
             return false;
         }
         for (String method : BY_LENGTH[length]) {
-            if (is(b, method)) {
+            if (Ascii.equalsExactly(b, 0, length, method)) {
                 return true;
             }
         }
         return false;
-    }
-
-    /** Method names are case-sensitive. */
-    private static boolean is(byte[] b, String method) {
-        for (int i = 0; i < method.length(); i++) {
-            if (b[i] != method.charAt(i)) {
-                return false;
-            }
-        }
-        return true;
     }
 
     private static String[][] byLength(String... methods) {

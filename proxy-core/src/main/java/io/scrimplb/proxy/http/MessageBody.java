@@ -2,6 +2,7 @@ package io.scrimplb.proxy.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -205,10 +206,6 @@ public final class MessageBody {
     }
 
     private ChunkedBody chunks() {
-        ChunkedBody present = chunks;
-        if (present == null) {
-            throw new IllegalStateException("the body is not chunked");
-        }
-        return present;
+        return Objects.requireNonNull(chunks, "the body is not chunked");
     }
 }

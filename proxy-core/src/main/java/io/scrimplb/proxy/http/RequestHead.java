@@ -218,7 +218,10 @@ public final class RequestHead {
             return MALFORMED;
         }
         at++;
-        if (at + 10 > length || !startsWith(at, "HTTP/") || bytes[at + 8] != '\r' || bytes[at + 9] != '\n') {
+        if (at + 10 > length
+                || !Ascii.equalsExactly(bytes, at, at + 5, "HTTP/")
+                || bytes[at + 8] != '\r'
+                || bytes[at + 9] != '\n') {
             return MALFORMED;
         }
         byte major = bytes[at + 5];
@@ -483,7 +486,7 @@ public final class RequestHead {
     }
 
     public boolean methodIs(String method) {
-        return methodEnd == method.length() && startsWith(0, method);
+        return Ascii.equalsExactly(bytes, 0, methodEnd, method);
     }
 
     /** Whether the {@code Accept} header names HTML, as it does when a browser loads a page. */
@@ -533,14 +536,5 @@ public final class RequestHead {
 
     public String text(int from, int to) {
         return new String(bytes, from, to - from, StandardCharsets.ISO_8859_1);
-    }
-
-    private boolean startsWith(int at, String word) {
-        for (int i = 0; i < word.length(); i++) {
-            if (bytes[at + i] != word.charAt(i)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

@@ -81,7 +81,11 @@ public final class ResponseHead {
         lines.faultAt = 0;
         http2 = false;
         endsStream = false;
-        if (length < 14 || !isHttp1(head) || (head[7] != '0' && head[7] != '1') || head[8] != ' ') {
+        // The protocol name is case-sensitive (RFC 9112, 2.3).
+        if (length < 14
+                || !Ascii.equalsExactly(head, 0, 7, "HTTP/1.")
+                || (head[7] != '0' && head[7] != '1')
+                || head[8] != ' ') {
             return "not an HTTP/1.x status line";
         }
         minorVersion = head[7] - '0';
@@ -124,11 +128,6 @@ public final class ResponseHead {
             }
         }
         return null;
-    }
-
-    /** The protocol name is case-sensitive (RFC 9112, 2.3). */
-    private static boolean isHttp1(byte[] b) {
-        return b[0] == 'H' && b[1] == 'T' && b[2] == 'T' && b[3] == 'P' && b[4] == '/' && b[5] == '1' && b[6] == '.';
     }
 
     public String value(int line) {

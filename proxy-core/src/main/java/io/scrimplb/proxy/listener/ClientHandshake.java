@@ -127,7 +127,7 @@ final class ClientHandshake extends SweepableHandler {
     @Override
     public void evict() {
         end(HandshakeResult.CROWDED_OUT);
-        close();
+        abort();
     }
 
     private void end(HandshakeResult result) {
@@ -167,7 +167,7 @@ final class ClientHandshake extends SweepableHandler {
     public void sweep(long nowNanos) {
         if (nowNanos - beginNanos > resources.context().snapshot().deadlines().clientHeader()) {
             end(HandshakeResult.TIMEOUT);
-            close();
+            abort();
         }
     }
 
@@ -196,10 +196,6 @@ final class ClientHandshake extends SweepableHandler {
 
     @Override
     public void abort() {
-        close();
-    }
-
-    private void close() {
         ChannelHandlerContext open = ctx;
         if (open != null) {
             open.close();

@@ -30,6 +30,7 @@ import io.scrimplb.proxy.transport.loop.SweepableHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Collections;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -290,12 +291,7 @@ final class ClientHelloHandler extends SweepableHandler {
     }
 
     private static boolean supportsOfferedProtocol(ClientHello hello, CertificateTable table) {
-        for (String protocol : TlsContextFactory.clientProtocols(table.http2())) {
-            if (hello.protocols().contains(protocol)) {
-                return true;
-            }
-        }
-        return false;
+        return !Collections.disjoint(hello.protocols(), TlsContextFactory.clientProtocols(table.http2()));
     }
 
     /**
@@ -352,7 +348,7 @@ final class ClientHelloHandler extends SweepableHandler {
         if (nowNanos - beginNanos > resources.context().snapshot().deadlines().clientHeader()) {
             over = true;
             count(HandshakeResult.TIMEOUT);
-            close();
+            abort();
         } else {
             drain();
         }
@@ -367,7 +363,7 @@ final class ClientHelloHandler extends SweepableHandler {
         if (gathered == null
                 && resources.context().drains(listener)
                 && loop.tick() - beginNanos > resources.context().firstRequestNanos()) {
-            close();
+            abort();
         }
     }
 
@@ -381,7 +377,7 @@ final class ClientHelloHandler extends SweepableHandler {
         over = true;
         count(HandshakeResult.CROWDED_OUT);
         releaseGathered();
-        close();
+        abort();
     }
 
     @Override
@@ -392,10 +388,6 @@ final class ClientHelloHandler extends SweepableHandler {
 
     @Override
     public void abort() {
-        close();
-    }
-
-    private void close() {
         Channel open = channel;
         if (open != null) {
             loop.removeFromSweep(this);

@@ -397,7 +397,8 @@ public final class Listeners {
             LockSupport.parkNanos(HANDSHAKE_NANOS);
         }
         gone.forEach(this::closeSockets);
-        drainConnections();
+        // The connections of closed listeners close as soon as nothing is in flight.
+        loops.forEachSweepable(Sweepable::drain);
     }
 
     private void closeSockets(Bound gone) {
@@ -409,13 +410,6 @@ public final class Listeners {
                 "no longer listening on {}{}",
                 text(gone.sockets.address()),
                 gone.address().udp() ? "/udp" : "");
-    }
-
-    /** Asks the connections of closed listeners to close as soon as nothing is in flight. */
-    private void drainConnections() {
-        for (Loop loop : loops.loops()) {
-            loop.executor().execute(() -> loop.forEachSweepable(Sweepable::drain));
-        }
     }
 
     /** The spec of an open listener, or null. */

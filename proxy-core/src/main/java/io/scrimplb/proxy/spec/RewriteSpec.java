@@ -24,6 +24,11 @@ public record RewriteSpec(List<String> prefixes, boolean whole, String path, Str
         return prefixes.isEmpty() ? new RewriteSpec(ofRoutes, whole, path, host) : this;
     }
 
+    /** Returns whether the rewrite replaces the beginning of a path and keeps the rest. */
+    public boolean replacesPrefix() {
+        return !whole && !path.isEmpty();
+    }
+
     /** Returns the name or address in {@link #host}. */
     public String hostWithoutPort() {
         return host.replaceFirst(":[0-9]+$", "");

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.telemetry;
 
+import java.util.Arrays;
+
 /**
  * A latency histogram. Histograms from several endpoints or load balancers can be merged without distorting the
  * percentiles. Not thread-safe.
@@ -68,11 +70,7 @@ public final class LatencyDistribution {
 
     /** Returns the total number of samples. */
     public long count() {
-        long all = 0;
-        for (long count : counts) {
-            all += count;
-        }
-        return all;
+        return Arrays.stream(counts).sum();
     }
 
     /**

@@ -11,14 +11,12 @@ public interface TrafficCounters {
     /** Returns the counters for each pair of application and listener, and for each listener's unrouted requests. */
     Collection<RequestCounters> requests();
 
-    Collection<EndpointCounters> endpoints();
+    default Collection<EndpointCounters> endpoints() {
+        return endpoints(application -> true);
+    }
 
     /** Returns the endpoint counters of the selected applications. */
-    default Collection<EndpointCounters> endpoints(Predicate<String> applications) {
-        return endpoints().stream()
-                .filter(counters -> applications.test(counters.application()))
-                .toList();
-    }
+    Collection<EndpointCounters> endpoints(Predicate<String> applications);
 
     /**
      * Returns each application's counters, plus an entry named {@link RequestCounters#NO_APPLICATION} for errors that

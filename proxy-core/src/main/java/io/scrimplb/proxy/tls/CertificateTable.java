@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,22 +103,15 @@ public final class CertificateTable {
         for (ServerCertificate certificate : certificates) {
             // Clients that ask for an unknown host get the first site's certificate. That site may have both an EC and
             // an RSA certificate, so collect all of them.
-            if (certificate == first || sharesName(certificate, certificates.get(0))) {
+            if (certificate == first
+                    || !Collections.disjoint(
+                            certificate.names(), certificates.get(0).names())) {
                 fallback = fallback.with(certificate);
             }
         }
         this.byDefault = fallback;
         this.challenges = Map.copyOf(challenges);
         this.tokens = Map.copyOf(tokens);
-    }
-
-    private static boolean sharesName(ServerCertificate certificate, ServerCertificate other) {
-        for (String name : certificate.names()) {
-            if (other.names().contains(name)) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.tls;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,11 +60,7 @@ public final class ClientHelloReader {
 
     /** Returns the parsed ClientHello. May be called only after {@code read} has returned {@code COMPLETE}. */
     public ClientHello hello() {
-        ClientHello found = hello;
-        if (found == null) {
-            throw new IllegalStateException("there is no ClientHello");
-        }
-        return found;
+        return Objects.requireNonNull(hello, "there is no ClientHello");
     }
 
     /** Returns the total size of the records that have been examined. */

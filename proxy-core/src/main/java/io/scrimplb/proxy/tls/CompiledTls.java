@@ -171,15 +171,10 @@ public final class CompiledTls {
      * once no event loop can still be using them.
      */
     public List<ServerCertificate> removed(CompiledTls next) {
-        List<ServerCertificate> staying = next.all();
-        List<ServerCertificate> gone = new ArrayList<>();
-        for (ServerCertificate certificate : all()) {
-            // contains() compares by identity, as intended. If next has a new object for the same certificate, the old
-            // object still has to be released.
-            if (!staying.contains(certificate)) {
-                gone.add(certificate);
-            }
-        }
+        List<ServerCertificate> gone = all();
+        // Certificates are compared by identity, as intended. If next has a new object for the same certificate, the
+        // old object still has to be released.
+        gone.removeAll(next.all());
         return gone;
     }
 }

@@ -4,6 +4,7 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import java.security.GeneralSecurityException;
 import java.util.List;
@@ -36,7 +37,9 @@ public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslCont
 
     static EndpointTlsContexts of(EndpointTlsSpec trust, TlsLibrary engine)
             throws SSLException, GeneralSecurityException {
-        TrustManager judge = trust.insecure() ? new EndpointTrust.Anybody() : EndpointTrust.of(trust.authorities());
+        TrustManager judge = trust.insecure()
+                ? InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0]
+                : EndpointTrust.of(trust.authorities());
         return new EndpointTlsContexts(
                 trust,
                 context(trust, judge, engine, ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1),

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tls;
 import java.security.PrivateKey;
 import java.security.interfaces.ECKey;
 import java.security.interfaces.RSAKey;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,23 +51,15 @@ record KeyKind(boolean curve, List<Integer> schemes, int group) {
 
     boolean suits(ClientHello hello) {
         if (hello.version13()) {
-            return anyOf(schemes, hello.signatureSchemes());
+            return !Collections.disjoint(schemes, hello.signatureSchemes());
         }
         // Treat a missing list of signature schemes or groups as no restriction (RFC 5246, 7.4.1.4.1; RFC 8422, 4).
         boolean signs = hello.signatureSchemes().isEmpty()
-                || anyOf(curve ? ECDSA_SCHEMES : RSA_SCHEMES, hello.signatureSchemes());
+                || !Collections.disjoint(curve ? ECDSA_SCHEMES : RSA_SCHEMES, hello.signatureSchemes());
         boolean known = !curve || hello.groups().isEmpty() || hello.groups().contains(group);
         return signs
                 && known
-                && anyOf(curve ? TlsParameters.ECDSA_SUITES : TlsParameters.RSA_SUITES, hello.cipherSuites());
-    }
-
-    private static boolean anyOf(List<Integer> ours, List<Integer> theirs) {
-        for (Integer number : ours) {
-            if (theirs.contains(number)) {
-                return true;
-            }
-        }
-        return false;
+                && !Collections.disjoint(
+                        curve ? TlsParameters.ECDSA_SUITES : TlsParameters.RSA_SUITES, hello.cipherSuites());
     }
 }

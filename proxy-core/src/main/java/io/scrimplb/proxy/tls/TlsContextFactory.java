@@ -3,11 +3,9 @@ package io.scrimplb.proxy.tls;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.loop.Loop;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -103,16 +101,8 @@ public final class TlsContextFactory {
      * all these tasks have run.
      */
     public static void releaseLater(List<ServerCertificate> removed, EventLoops loops) {
-        if (removed.isEmpty()) {
-            return;
-        }
-        AtomicInteger left = new AtomicInteger(loops.loops().size());
-        for (Loop loop : loops.loops()) {
-            loop.executor().execute(() -> {
-                if (left.decrementAndGet() == 0) {
-                    removed.forEach(ServerCertificate::release);
-                }
-            });
+        if (!removed.isEmpty()) {
+            loops.runAfterEachLoop(() -> removed.forEach(ServerCertificate::release));
         }
     }
 }

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.MemoryLedger;
+import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.proxy.transport.socket.KernelPipes;
@@ -15,6 +16,8 @@ import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,6 +101,25 @@ public final class EventLoops implements AutoCloseable {
 
     public Dialer dialer() {
         return dialer;
+    }
+
+    /** Runs the action for every connection, on the connection's own loop. Does not wait. */
+    public void forEachSweepable(Consumer<Sweepable> action) {
+        for (Loop loop : loops) {
+            loop.executor().execute(() -> loop.forEachSweepable(action));
+        }
+    }
+
+    /** Runs the task on one of the loops, once every loop has finished what it is doing now. */
+    public void runAfterEachLoop(Runnable task) {
+        AtomicInteger left = new AtomicInteger(loops.size());
+        for (Loop loop : loops) {
+            loop.executor().execute(() -> {
+                if (left.decrementAndGet() == 0) {
+                    task.run();
+                }
+            });
+        }
     }
 
     /** Stops the loops and closes their channels. */

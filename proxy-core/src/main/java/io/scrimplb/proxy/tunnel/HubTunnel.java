@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.TunnelException;
 import io.scrimplb.proxy.transport.stream.ByteAllowance;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ final class HubTunnel {
         if (best != null) {
             best.open(stream, target);
         } else if (ready > 0) {
-            stream.ended(TunnelConnectError.full(), true);
+            stream.ended(TunnelException.full(), true);
         } else {
             await(stream, target);
         }

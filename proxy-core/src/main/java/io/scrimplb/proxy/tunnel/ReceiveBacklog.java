@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
+import io.scrimplb.proxy.transport.loop.AbstractSweepable;
 import io.scrimplb.proxy.transport.loop.Loop;
-import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.stream.ByteQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -13,13 +13,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The buffered data counts against the memory budget. When memory runs low, stalled streams are closed to protect
  * the rest of the tunnel.
  */
-final class ReceiveBacklog implements Sweepable {
+final class ReceiveBacklog extends AbstractSweepable {
     private final Loop loop;
     private final LongSupplier client;
     private final Runnable cut;
     private final ByteQueue unread = new ByteQueue();
     private long polled;
-    private int sweepIndex = NOT_SWEPT;
 
     /**
      * @param client returns the key of the client that the stream currently serves
@@ -41,7 +40,7 @@ final class ReceiveBacklog implements Sweepable {
      * budget from now on.
      */
     void keepRest() {
-        if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
+        if (!unread.isEmpty() && sweepIndex() == NOT_SWEPT) {
             loop.addToSweep(this);
         }
     }
@@ -99,15 +98,5 @@ final class ReceiveBacklog implements Sweepable {
     @Override
     public void abort() {
         cut.run();
-    }
-
-    @Override
-    public int sweepIndex() {
-        return sweepIndex;
-    }
-
-    @Override
-    public void sweepIndex(int index) {
-        sweepIndex = index;
     }
 }

@@ -27,12 +27,8 @@ enum TunnelConnectError {
             return new ConnectTimeoutException("no response from the application behind the tunnel");
         }
         if (status != null && FULL.status.contentEquals(status)) {
-            return full();
+            return TunnelException.full();
         }
         return new TunnelException("connection refused");
-    }
-
-    static ConnectException full() {
-        return TunnelException.full();
     }
 }

@@ -10,9 +10,9 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.loop.AbstractSweepable;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.loop.Loop;
-import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.port.DatagramService;
 import io.scrimplb.proxy.transport.port.DatagramSockets;
 import io.scrimplb.proxy.transport.port.DatagramState;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * Relays the datagrams of one UDP port. All of its sockets and flows run on one event loop. See {@link DatagramService}
  * for the threading rules.
  */
-public final class UdpPort implements DatagramService, Sweepable {
+public final class UdpPort extends AbstractSweepable implements DatagramService {
     /**
      * The maximum number of flows handed over to a replacement process. It is limited because datagrams queue up in the
      * kernel while the sockets are being transferred.
@@ -84,7 +84,6 @@ public final class UdpPort implements DatagramService, Sweepable {
     private boolean handedOver;
 
     private boolean closed;
-    private int sweepIndex = NOT_SWEPT;
 
     /** @param loop the event loop that serves the port */
     public UdpPort(Loop loop, Dialer dialer, ProxyContext context, ListenerHandle listener, FlowBudget budget) {
@@ -210,7 +209,7 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     private Flow add(Flow flow) {
-        if (sweepIndex == NOT_SWEPT) {
+        if (sweepIndex() == NOT_SWEPT) {
             loop.addToSweep(this);
         }
         table.add(flow, room());
@@ -318,16 +317,6 @@ public final class UdpPort implements DatagramService, Sweepable {
         closed = true;
         table.inOrder().forEach(flow -> end(flow, null));
         loop.removeFromSweep(this);
-    }
-
-    @Override
-    public int sweepIndex() {
-        return sweepIndex;
-    }
-
-    @Override
-    public void sweepIndex(int index) {
-        sweepIndex = index;
     }
 
     @Override

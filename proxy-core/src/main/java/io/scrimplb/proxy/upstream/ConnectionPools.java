@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.transport.loop.AbstractSweepable;
 import io.scrimplb.proxy.transport.loop.Loop;
-import io.scrimplb.proxy.transport.loop.Sweepable;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Connections are reused in LIFO order. The most recently used connection is the least likely to be closed by the
  * endpoint, and surplus connections get a chance to time out.
  */
-public final class ConnectionPools<C extends ConnectionPools.Connection> implements Sweepable {
+public final class ConnectionPools<C extends ConnectionPools.Connection> extends AbstractSweepable {
     /**
      * The maximum number of idle connections per endpoint. The limit is high because a thousand responses may complete
      * at once under load, and all their connections will be needed again a moment later.
@@ -52,7 +52,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private final Loop loop;
     private final Map<EndpointState, List<C>> pools = new IdentityHashMap<>();
     private int idleCount;
-    private int sweepIndex = NOT_SWEPT;
 
     /** A connection that can be pooled. */
     public interface Connection {
@@ -149,7 +148,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         if (pool == null) {
             pool = new ArrayList<>();
             pools.put(endpoint, pool);
-            if (sweepIndex == NOT_SWEPT) {
+            if (sweepIndex() == NOT_SWEPT) {
                 loop.addToSweep(this);
             }
         }
@@ -239,15 +238,5 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         C oldest = pool.remove(0);
         idleCount--;
         oldest.close();
-    }
-
-    @Override
-    public int sweepIndex() {
-        return sweepIndex;
-    }
-
-    @Override
-    public void sweepIndex(int index) {
-        sweepIndex = index;
     }
 }

@@ -46,7 +46,7 @@ public class BalancerBenchmark {
     public void build() {
         List<Endpoint> all = new ArrayList<>();
         for (int i = 0; i < endpoints; i++) {
-            EndpointState state = new EndpointState(new EndpointCounters("app", "b" + i, 1));
+            EndpointState state = new EndpointState(new EndpointCounters("app", "b" + i, 1), null);
             for (int load = 0; load < i % 3; load++) {
                 state.attemptBegun();
             }

@@ -19,7 +19,7 @@ final class RoundRobinBalancerTest {
 
     private static Endpoint endpoint(int number, int weight, boolean suspected) {
         EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", 1000 + number), "m" + number);
-        EndpointState state = new EndpointState(new EndpointCounters("app", "b" + number, 1));
+        EndpointState state = new EndpointState(new EndpointCounters("app", "b" + number, 1), null);
         state.health().configure(HealthInputs.member(suspected, false));
         return new Endpoint(key, weight, state, "", null, "", Optional.empty());
     }

@@ -19,7 +19,7 @@ final class TestEndpoints {
         List<Endpoint> endpoints = new ArrayList<>();
         for (int i = 0; i < weights.length; i++) {
             InetSocketAddress address = new InetSocketAddress("10.0." + i / 256 + "." + i % 256, 8080);
-            EndpointState state = new EndpointState(new EndpointCounters("app", "b" + i, 1));
+            EndpointState state = new EndpointState(new EndpointCounters("app", "b" + i, 1), null);
             endpoints.add(new Endpoint(
                     new EndpointKey("app", address, "m" + i), weights[i], state, "", null, "", Optional.empty()));
         }

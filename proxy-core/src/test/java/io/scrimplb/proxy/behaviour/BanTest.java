@@ -26,6 +26,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -250,6 +251,8 @@ class BanTest {
     private Explanation explain(String client, String... headers) throws IOException {
         String url = "http://a.test:" + proxy.web().getPort();
         return proxy.server()
-                .explain(HypotheticalRequest.of(url, "GET", List.of(headers), InetAddress.getByName(client)));
+                .explain(
+                        HypotheticalRequest.of(url, "GET", List.of(headers), InetAddress.getByName(client)),
+                        UnaryOperator.identity());
     }
 }

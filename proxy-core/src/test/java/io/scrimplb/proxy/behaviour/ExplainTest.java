@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -43,7 +44,9 @@ class ExplainTest {
 
     private Explanation explain(String url, String... headers) {
         return proxy.server()
-                .explain(HypotheticalRequest.of(url, "GET", List.of(headers), InetAddress.getLoopbackAddress()));
+                .explain(
+                        HypotheticalRequest.of(url, "GET", List.of(headers), InetAddress.getLoopbackAddress()),
+                        UnaryOperator.identity());
     }
 
     private String web(String scheme, String host, String target) {

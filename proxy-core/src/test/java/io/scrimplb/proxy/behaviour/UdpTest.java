@@ -37,6 +37,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -357,7 +358,10 @@ class UdpTest {
         assertThat(Stream.of("udp", "tcp")
                         .map(scheme ->
                                 HypotheticalRequest.of(scheme + at, "GET", List.of(), InetAddress.getLoopbackAddress()))
-                        .map(request -> proxy.server().explain(request).fate().kind()))
+                        .map(request -> proxy.server()
+                                .explain(request, UnaryOperator.identity())
+                                .fate()
+                                .kind()))
                 .containsExactly(Explanation.Fate.Kind.FORWARDED, Explanation.Fate.Kind.NO_CONNECTION);
     }
 }

@@ -7,7 +7,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import org.junit.jupiter.api.Test;
 
 final class EndpointStateTest {
-    private final EndpointState state = new EndpointState(new EndpointCounters("app", "127.0.0.1:1", 1));
+    private final EndpointState state = new EndpointState(new EndpointCounters("app", "127.0.0.1:1", 1), null);
     private final long start = System.nanoTime();
 
     @Test

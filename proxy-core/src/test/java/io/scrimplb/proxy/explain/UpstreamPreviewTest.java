@@ -96,7 +96,7 @@ final class UpstreamPreviewTest {
         return new Endpoint(
                 key,
                 weight,
-                new EndpointState(new EndpointCounters("app", "b" + port, 1)),
+                new EndpointState(new EndpointCounters("app", "b" + port, 1), null),
                 "",
                 null,
                 "",
@@ -240,7 +240,7 @@ final class UpstreamPreviewTest {
 
         assertThat(preview.mustWait()).isTrue();
         assertThat(preview.step().endpoints().get(0).objections())
-                .extracting(Objection::fact)
+                .extracting(Objection::condition)
                 .containsExactly("suspected", "leaving", "draining", "disabled", "ejected", "unhealthy", "full");
     }
 }

@@ -58,7 +58,7 @@ final class AttemptTest {
         return new Endpoint(
                 key,
                 100,
-                new EndpointState(new EndpointCounters("app", "b" + port, 1)),
+                new EndpointState(new EndpointCounters("app", "b" + port, 1), null),
                 "",
                 null,
                 "",

@@ -14,6 +14,7 @@ import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.StubTraffic;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import io.scrimplb.app.routing.rollout.service.SavedRollouts;
@@ -83,7 +84,7 @@ final class RegistryTablesHistoryTest {
                     var service = new RolloutService(
                             control(process, cluster.registry),
                             rollouts,
-                            (application, version) -> VersionSample.EMPTY,
+                            (StubTraffic) (application, version) -> VersionSample.EMPTY,
                             process.peers,
                             process.roster,
                             new SavedRollouts(process.files, MARK),

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,11 +79,7 @@ public final class ProxyHeaderParser {
 
     /** Returns the parsed header. Call this only after {@code read} has returned {@link Verdict#HEADER}. */
     public ProxyHeader header() {
-        ProxyHeader whole = header;
-        if (whole == null) {
-            throw new IllegalStateException("no header was read");
-        }
-        return whole;
+        return Objects.requireNonNull(header, "no header was read");
     }
 
     /** Returns whether any byte has been consumed. */

@@ -137,18 +137,11 @@ public final class ListeningSockets implements BoundPort {
             OptionalInt opened)
             throws IOException {
         int count = loops.api().sharesPorts() ? loops.loops().size() : 1;
-        int slackDivisor = count > 1 ? SHARED_SLACK_DIVISOR : 0;
+        var opener = new Opener(loops, count > 1 ? SHARED_SLACK_DIVISOR : 0, connections, accepts);
         List<Socket> sockets = new ArrayList<>(count);
         Socket first = opened.isPresent()
-                ? open(
-                        loops,
-                        loops.loops().get(0),
-                        new EpollServerSocketChannel(opened.getAsInt()),
-                        null,
-                        slackDivisor,
-                        connections,
-                        accepts)
-                : bindFirst(loops, wanted, slackDivisor, connections, accepts);
+                ? opener.open(loops.loops().get(0), new EpollServerSocketChannel(opened.getAsInt()), null)
+                : opener.bindFirst(wanted);
         sockets.add(first);
         InetSocketAddress bound = (InetSocketAddress) first.channel().localAddress();
         if (count > 1) {
@@ -157,7 +150,7 @@ public final class ListeningSockets implements BoundPort {
                 // Bind the other sockets to the first socket's actual port, in case port 0 was requested.
                 InetSocketAddress same = new InetSocketAddress(wanted.getAddress(), bound.getPort());
                 for (Loop loop : loops.loops().subList(1, count)) {
-                    sockets.add(bindOne(loops, loop, same, true, slackDivisor, connections, accepts));
+                    sockets.add(opener.bindOne(loop, same, true));
                 }
             } catch (IOException | RuntimeException e) {
                 // Continue with fewer sockets. All loops still get connections, but the load is spread less evenly.
@@ -190,7 +183,7 @@ public final class ListeningSockets implements BoundPort {
         int count = loops.loops().size();
         // We may have inherited more sockets than we have event loops. Closing the extra sockets would reset their
         // queued connections, so let a loop handle several sockets.
-        int slackDivisor = descriptors.size() < count ? 0 : SHARED_SLACK_DIVISOR;
+        var opener = new Opener(loops, descriptors.size() < count ? 0 : SHARED_SLACK_DIVISOR, connections, accepts);
         List<Socket> sockets = new ArrayList<>(descriptors.size());
         ListeningSockets inherited = new ListeningSockets(loops, address, sockets);
         inherited.shared = true;
@@ -198,7 +191,7 @@ public final class ListeningSockets implements BoundPort {
             Loop loop = loops.loops().get(sockets.size() % count);
             try {
                 Channel channel = new EpollServerSocketChannel(descriptor);
-                sockets.add(open(loops, loop, channel, null, slackDivisor, connections, accepts));
+                sockets.add(opener.open(loop, channel, null));
             } catch (IOException | RuntimeException e) {
                 descriptors.subList(sockets.size() + 1, descriptors.size()).forEach(InheritedSockets::close);
                 inherited.close();
@@ -208,88 +201,70 @@ public final class ListeningSockets implements BoundPort {
         return inherited;
     }
 
-    /**
-     * Binds the first socket, retrying briefly if the port is in use. With NIO, a socket that was just closed holds its
-     * port until the selector runs again.
-     */
-    private static Socket bindFirst(
-            EventLoops loops,
-            InetSocketAddress wanted,
-            int slackDivisor,
-            Function<Loop, ChannelHandler> connections,
-            boolean accepts)
-            throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return bindOne(loops, loops.loops().get(0), wanted, false, slackDivisor, connections, accepts);
-            } catch (IOException e) {
-                if (!ConnectFailures.mayBePortInUse(e) || attempt == CLAIM_ATTEMPTS) {
-                    throw e;
+    /** Opens the sockets of one address, which all have the same settings. */
+    private record Opener(
+            EventLoops loops, int slackDivisor, Function<Loop, ChannelHandler> connections, boolean accepts) {
+        /**
+         * Binds the first socket, retrying briefly if the port is in use. With NIO, a socket that was just closed holds its
+         * port until the selector runs again.
+         */
+        Socket bindFirst(InetSocketAddress wanted) throws IOException {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    return bindOne(loops.loops().get(0), wanted, false);
+                } catch (IOException e) {
+                    if (!ConnectFailures.mayBePortInUse(e) || attempt == CLAIM_ATTEMPTS) {
+                        throw e;
+                    }
+                    LockSupport.parkNanos(CLAIM_PAUSE_NANOS);
                 }
-                LockSupport.parkNanos(CLAIM_PAUSE_NANOS);
             }
         }
-    }
 
-    private static Socket bindOne(
-            EventLoops loops,
-            Loop loop,
-            InetSocketAddress address,
-            boolean joins,
-            int slackDivisor,
-            Function<Loop, ChannelHandler> connections,
-            boolean accepts)
-            throws IOException {
-        Channel channel;
-        try {
-            channel = loops.api().newServer();
-            channel.config().setOption(ChannelOption.SO_BACKLOG, BACKLOG);
-            // Allow binding even if connections from before a restart are still in TIME_WAIT.
-            channel.config().setOption(ChannelOption.SO_REUSEADDR, true);
-            if (joins) {
-                channel.config().setOption(UnixChannelOption.SO_REUSEPORT, true);
+        Socket bindOne(Loop loop, InetSocketAddress address, boolean joins) throws IOException {
+            Channel channel;
+            try {
+                channel = loops.api().newServer();
+                channel.config().setOption(ChannelOption.SO_BACKLOG, BACKLOG);
+                // Allow binding even if connections from before a restart are still in TIME_WAIT.
+                channel.config().setOption(ChannelOption.SO_REUSEADDR, true);
+                if (joins) {
+                    channel.config().setOption(UnixChannelOption.SO_REUSEPORT, true);
+                }
+            } catch (ChannelException e) {
+                // The socket could not be created, typically because the process has run out of file descriptors.
+                throw new IOException(reason(e), e);
             }
-        } catch (ChannelException e) {
-            // The socket could not be created, typically because the process has run out of file descriptors.
-            throw new IOException(reason(e), e);
+            return open(loop, channel, address);
         }
-        return open(loops, loop, channel, address, slackDivisor, connections, accepts);
-    }
 
-    /**
-     * Registers a listening socket with its event loop and binds it.
-     *
-     * @param address the address to bind, or null for a socket that is already listening
-     */
-    private static Socket open(
-            EventLoops loops,
-            Loop loop,
-            Channel channel,
-            @Nullable InetSocketAddress address,
-            int slackDivisor,
-            Function<Loop, ChannelHandler> connections,
-            boolean accepts)
-            throws IOException {
-        try {
-            channel.config().setAutoRead(accepts);
-            KernelSocket.limitUnsent(channel);
-            // Let the Acceptor decide how many connections to accept per read event.
-            channel.config()
-                    .setRecvByteBufAllocator(new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false));
-            Acceptor acceptor = new Acceptor(loop, loops.loops(), slackDivisor, connections);
-            channel.pipeline().addLast(acceptor);
-            await(loop.executor().register(channel));
-            if (address != null) {
-                await(channel.bind(address));
+        /**
+         * Registers a listening socket with its event loop and binds it.
+         *
+         * @param address the address to bind, or null for a socket that is already listening
+         */
+        Socket open(Loop loop, Channel channel, @Nullable InetSocketAddress address) throws IOException {
+            try {
+                channel.config().setAutoRead(accepts);
+                KernelSocket.limitUnsent(channel);
+                // Let the Acceptor decide how many connections to accept per read event.
+                channel.config()
+                        .setRecvByteBufAllocator(new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false));
+                Acceptor acceptor = new Acceptor(loop, loops.loops(), slackDivisor, connections);
+                channel.pipeline().addLast(acceptor);
+                await(loop.executor().register(channel));
+                if (address != null) {
+                    await(channel.bind(address));
+                }
+                return new Socket(channel, acceptor);
+            } catch (IOException | ChannelException e) {
+                if (channel.isRegistered()) {
+                    channel.close();
+                } else {
+                    channel.unsafe().closeForcibly();
+                }
+                throw e instanceof IOException known ? known : new IOException(reason(e), e);
             }
-            return new Socket(channel, acceptor);
-        } catch (IOException | ChannelException e) {
-            if (channel.isRegistered()) {
-                channel.close();
-            } else {
-                channel.unsafe().closeForcibly();
-            }
-            throw e instanceof IOException known ? known : new IOException(reason(e), e);
         }
     }
 

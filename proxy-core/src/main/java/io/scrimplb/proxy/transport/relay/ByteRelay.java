@@ -11,12 +11,12 @@ import io.netty.channel.ChannelOutboundHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.loop.AbstractSweepable;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.loop.HeldInput;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.StallTimer;
-import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.loop.WindowLender;
 import java.net.InetAddress;
 import java.util.Map;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Copies bytes in both directions between two channels on the same event loop, until both have finished sending.
  * Reading from one channel pauses while the other cannot accept more data. Half-closes and resets are propagated.
  */
-public final class ByteRelay implements Sweepable {
+public final class ByteRelay extends AbstractSweepable {
     /** Receives events of a relay, on its event loop. */
     public interface Events {
         /** Ignores all events. Used when the relay's client is a load balancer, which counts the traffic itself. */
@@ -106,7 +106,6 @@ public final class ByteRelay implements Sweepable {
     private final Channel endpoint;
     private final long idleNanos;
     private final Events events;
-    private int sweepIndex = NOT_SWEPT;
 
     private final StallTimer watch = new StallTimer();
 
@@ -290,16 +289,6 @@ public final class ByteRelay implements Sweepable {
     public void abort() {
         LingeringClose.reset(client);
         LingeringClose.reset(endpoint);
-    }
-
-    @Override
-    public int sweepIndex() {
-        return sweepIndex;
-    }
-
-    @Override
-    public void sweepIndex(int index) {
-        sweepIndex = index;
     }
 
     boolean ended() {

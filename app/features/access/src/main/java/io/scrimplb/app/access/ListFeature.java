@@ -9,9 +9,7 @@ import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.proxy.spec.ClientListSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,14 +41,9 @@ final class ListFeature implements Feature, BalancerExtension {
     }
 
     private static boolean namesLists(ProxySpec spec) {
-        for (UpstreamSpec upstream : spec.upstreams()) {
-            for (FilterSpec filter : upstream.filters()) {
-                if (!ClientListSpec.externalLists(filter).isEmpty()) {
-                    return true;
-                }
-            }
-        }
-        return false;
+        return spec.upstreams().stream()
+                .flatMap(upstream -> upstream.filters().stream())
+                .anyMatch(filter -> !ClientListSpec.externalLists(filter).isEmpty());
     }
 
     private synchronized void createLists() {

@@ -191,17 +191,13 @@ public final class ClusterMembership implements Feature {
      * advertised.
      */
     void publish() throws StartException {
-        publication = Optional.of(SeedPublication.of(loaded, provider(), this::address, metrics));
+        publication = Optional.of(new SeedPublication(loaded, provider(), this::address, metrics));
         joined().runWhenJoined(() -> publication.ifPresent(SeedPublication::start));
     }
 
     /** @throws IllegalStateException before {@link #open} */
     public SeedProvider provider() {
-        SeedProvider provider = seeds;
-        if (provider == null) {
-            throw new IllegalStateException("the seed source is not open");
-        }
-        return provider;
+        return Objects.requireNonNull(seeds, "the seed source is not open");
     }
 
     /**

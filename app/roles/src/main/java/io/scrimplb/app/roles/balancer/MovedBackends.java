@@ -38,11 +38,7 @@ final class MovedBackends implements AnnouncementEvents {
 
     @Override
     public void viewChanged(ClusterView view) {
-        for (String id : addressesById.keySet()) {
-            if (view.member(id).isEmpty()) {
-                addressesById.remove(id);
-            }
-        }
+        addressesById.keySet().removeIf(id -> view.member(id).isEmpty());
     }
 
     List<MemberStatus> withCurrentAddresses(List<MemberStatus> members) {

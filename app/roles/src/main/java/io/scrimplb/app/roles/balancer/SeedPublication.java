@@ -44,24 +44,14 @@ public final class SeedPublication implements AutoCloseable {
     private Optional<SeedPublisher> publisher = Optional.empty();
     private boolean ended;
 
-    private SeedPublication(
-            LoadedConfig loaded,
-            SeedProvider provider,
-            Supplier<InetSocketAddress> cluster,
-            OwnSeed own,
-            Metrics metrics) {
+    /** @param cluster supplies this member's cluster address, which may change while the process is running */
+    SeedPublication(LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
+            throws StartException {
         this.loaded = loaded;
         this.provider = provider;
         this.cluster = cluster;
-        this.own = own;
+        this.own = ownSeed(loaded.config(), cluster);
         this.metrics = metrics;
-    }
-
-    /** @param cluster supplies this member's cluster address, which may change while the process is running */
-    static SeedPublication of(
-            LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
-            throws StartException {
-        return new SeedPublication(loaded, provider, cluster, ownSeed(loaded.config(), cluster), metrics);
     }
 
     /** Starts publishing, unless the source is read-only or {@link #withdraw} has been called. */

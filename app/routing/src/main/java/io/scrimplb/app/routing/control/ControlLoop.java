@@ -386,8 +386,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             swap();
             publish();
             behind = false;
-        } else if (!events.isEmpty()) {
-            publishClusterProblems(events);
+        } else if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {
+            // The problem becomes visible without waiting for the proxy's next configuration update.
+            publish();
         }
         if (!waiting.isEmpty() && !pacer.requested() && !behind) {
             List<CompletableFuture<ControlStatus>> done = List.copyOf(waiting);
@@ -524,15 +525,5 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                     : http.redirectPort().isPresent() && http.redirectsUnrouted() ? "redirect" : "http";
         }
         return listener instanceof UdpListenerSpec ? "udp" : "tcp";
-    }
-
-    /**
-     * Publishes the status now if {@code events} contains a cluster problem, so that the problem becomes visible
-     * without waiting for the proxy's next configuration update.
-     */
-    private void publishClusterProblems(List<Mailbox.Event> events) {
-        if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {
-            publish();
-        }
     }
 }

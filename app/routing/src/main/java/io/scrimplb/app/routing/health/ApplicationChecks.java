@@ -143,8 +143,7 @@ public final class ApplicationChecks implements AutoCloseable {
         String first = application.paths().get(0);
         for (FilterSpec filter : upstream.filters()) {
             if (filter.unconditional() instanceof RewriteSpec rewrite
-                    && !rewrite.whole()
-                    && !rewrite.path().isEmpty()
+                    && rewrite.replacesPrefix()
                     && (filter instanceof RewriteSpec || rewrite.prefixes().contains(first))) {
                 return rewrite.path();
             }

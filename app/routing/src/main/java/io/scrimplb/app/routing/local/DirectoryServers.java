@@ -29,7 +29,9 @@ public interface DirectoryServers {
         }
 
         @Override
-        public void close() {}
+        public String label() {
+            return directory.label();
+        }
 
         @Override
         public Optional<Problem> checkPaths() {

@@ -136,7 +136,7 @@ final class PortServer {
     }
 
     void close() {
-        loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
+        loops.forEachSweepable(Sweepable::abort);
         loops.close();
     }
 }

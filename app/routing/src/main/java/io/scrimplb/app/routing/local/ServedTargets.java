@@ -169,9 +169,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
         List<Target> targets = List.copyOf(current.values());
         for (int i = 0; i < targets.size(); i++) {
             Target target = targets.get(i);
-            if (target.endpoint instanceof ServedEndpoint.Directory directory) {
+            if (target.endpoint instanceof DirectoryServer directory) {
                 Duration share = Duration.ofNanos(end - System.nanoTime()).dividedBy(targets.size() - i);
-                for (Problem finding : directory.server().examine(share)) {
+                for (Problem finding : directory.examine(share)) {
                     findings.add(finding.withSubject(Subject.application(target.application)));
                 }
             }
@@ -247,7 +247,7 @@ final class ServedTargets implements LocalEndpoint.Finder {
             this.port = new LocalPort(application, portServer);
             this.ofPaths = new ApplicationProblem(application, held);
             this.endpoint = target instanceof LocalTarget.Directory directory
-                    ? new ServedEndpoint.Directory(target.label(), directories.create(application, directory, held))
+                    ? directories.create(application, directory, held)
                     : new SocketEndpoint(
                             (LocalTarget.UnixSocket) target,
                             new ApplicationProblem(application, held),

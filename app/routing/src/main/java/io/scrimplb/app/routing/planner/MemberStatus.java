@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
@@ -29,27 +30,21 @@ public record MemberStatus(
         @Nullable Claims claims) {
     public enum Condition {
         /** A load balancer. */
-        PRESENT("present"),
+        PRESENT,
         /** A backend that has not announced its applications yet. */
-        ASKED("asked"),
+        ASKED,
         /** A backend that has announced its applications. */
-        CONFIRMED("confirmed"),
+        CONFIRMED,
         /** A member that does not answer. */
-        SUSPECTED("suspected"),
+        SUSPECTED,
         /**
          * A member that has left the cluster. Its applications may still be running, so their endpoints are kept as a
          * fallback for applications that have no other backend.
          */
-        AWAY("away");
-
-        private final String label;
-
-        Condition(String label) {
-            this.label = label;
-        }
+        AWAY;
 
         public String label() {
-            return label;
+            return KebabCase.of(this);
         }
     }
 

@@ -91,12 +91,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     Optional<Entry> canary() {
-        for (Entry entry : versions) {
-            if (entry.role() == Role.CANARY) {
-                return Optional.of(entry);
-            }
-        }
-        return Optional.empty();
+        return versions.stream().filter(entry -> entry.role() == Role.CANARY).findFirst();
     }
 
     /** Returns the versions that receive requests. */

@@ -47,7 +47,6 @@ public final class Rollouts {
     }
 
     /** Supplies request measurements and endpoint health for each version. */
-    @FunctionalInterface
     public interface Traffic {
         /** Returns a version's request statistics since the previous tick. Only finished requests count. */
         VersionSample take(String application, ApplicationVersion version);
@@ -56,55 +55,41 @@ public final class Rollouts {
          * Called at the end of a tick. Returns whether measurements are in progress, in which case another tick must
          * follow.
          */
-        default boolean endTick() {
-            return false;
-        }
+        boolean endTick();
 
         /** Returns true if none of a version's endpoints is ejected or unhealthy. */
-        default boolean isFit(String application, ApplicationVersion version) {
-            return true;
-        }
+        boolean isFit(String application, ApplicationVersion version);
 
         /** Returns whether all of a version's endpoints are down, as seen from this load balancer. */
-        default boolean hasStopped(String application, ApplicationVersion version) {
-            return false;
-        }
+        boolean hasStopped(String application, ApplicationVersion version);
 
         /** Returns what keeps all of a version's endpoints from serving, as seen from this load balancer. */
-        default Outage outage(String application, ApplicationVersion version) {
-            return hasStopped(application, version) ? Outage.FAILED : Outage.NONE;
-        }
+        Outage outage(String application, ApplicationVersion version);
 
         /** Returns whether a backend holds the application's requests, because it is deploying or waking it. */
-        default boolean isHeld(String application) {
-            return false;
-        }
+        boolean isHeld(String application);
 
         /** Returns the number of successful requests to a version's current endpoints. */
-        default long goodResponses(String application, ApplicationVersion version) {
-            return 0;
-        }
+        long goodResponses(String application, ApplicationVersion version);
 
         /**
          * Sends a test request to the application's active versions. To get the result, check {@link #takeProbeAnswer}
          * for success and {@link #hasStopped} for failure.
          */
-        default void probe(String application) {}
+        void probe(String application);
 
         /**
          * Returns whether the application has answered a test request from {@code probe} since this method was last
          * called.
          */
-        default boolean takeProbeAnswer(String application) {
-            return false;
-        }
+        boolean takeProbeAnswer(String application);
 
         /**
          * Registers a listener that is called when a version may have stopped or has answered a probe.
          *
          * @param listener may run on any thread and must not block
          */
-        default void onUpdate(Runnable listener) {}
+        void onUpdate(Runnable listener);
     }
 
     /**

@@ -371,6 +371,11 @@ final class LocalEndpointsTest {
         }
 
         @Override
+        public String label() {
+            return path;
+        }
+
+        @Override
         public void respond(Call call) {
             received = call.request();
             collect(call, path);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RolloutsTest {
     private static final OptionalInt FIVE = OptionalInt.of(5);
-    private static final Rollouts.Traffic ALL_WELL =
+    private static final StubTraffic ALL_WELL =
             (application, version) -> new VersionSample(100, 0, new LatencyDistribution());
 
     private final SimulatedBalancer a = new SimulatedBalancer("a");
@@ -116,8 +116,8 @@ class RolloutsTest {
         assertThat(a.sees("1.0.0", "2.0.0").roles()).isEqualTo("1.0.0 serving, 2.0.0 waiting");
     }
 
-    private static Rollouts.Traffic outages(Function<String, Outage> byVersion, boolean held) {
-        return new Rollouts.Traffic() {
+    private static StubTraffic outages(Function<String, Outage> byVersion, boolean held) {
+        return new StubTraffic() {
             @Override
             public VersionSample take(String application, ApplicationVersion version) {
                 return VersionSample.EMPTY;
@@ -372,7 +372,7 @@ class RolloutsTest {
         assertThat(b.roles()).isEqualTo(a.roles());
     }
 
-    private record Observed(boolean stopped, long responses) implements Rollouts.Traffic {
+    private record Observed(boolean stopped, long responses) implements StubTraffic {
         @Override
         public VersionSample take(String application, ApplicationVersion version) {
             return VersionSample.EMPTY;
@@ -491,7 +491,7 @@ class RolloutsTest {
     @Test
     void theRequestsOfAllLoadBalancersCountForACanary() {
         startCanary(a, b);
-        Rollouts.Traffic few = (application, version) -> new VersionSample(60, 0, new LatencyDistribution());
+        StubTraffic few = (application, version) -> new VersionSample(60, 0, new LatencyDistribution());
         a.tick(few);
         b.tick(few);
         assertThat(a.pass(Duration.ofHours(1)).roles()).endsWith("canary 5");
@@ -562,7 +562,7 @@ class RolloutsTest {
     void aCanaryThatIsEjectedAtAnyLoadBalancerHasToBeFitForAWholeStep() {
         startCanary(a, b);
         run(a, 110, ALL_WELL);
-        b.tick(new Rollouts.Traffic() {
+        b.tick(new StubTraffic() {
             @Override
             public VersionSample take(String application, ApplicationVersion version) {
                 return VersionSample.EMPTY;
@@ -646,7 +646,7 @@ class RolloutsTest {
         assertThat(a.pass(Rollout.FORGET).rollouts.toSave()).isEmpty();
     }
 
-    private static void run(SimulatedBalancer balancer, int seconds, Rollouts.Traffic traffic) {
+    private static void run(SimulatedBalancer balancer, int seconds, StubTraffic traffic) {
         for (int second = 0; second < seconds; second++) {
             balancer.tick(traffic);
         }

@@ -76,7 +76,7 @@ final class SimulatedBalancer {
         return this;
     }
 
-    void tick(Rollouts.Traffic traffic) {
+    void tick(StubTraffic traffic) {
         now = now.plusSeconds(1);
         if (rollouts.isActive()) {
             rollouts.tick(Duration.ofSeconds(1), traffic, now);

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -39,20 +40,16 @@ final class PasswordFilter implements RequestFilter {
         this.rule = rule;
         this.checks = checks;
         this.hashes = rule.users().values().stream().sorted().toList();
-        String realm = inUtf8(rule.basic().realm()).replace("\\", "\\\\").replace("\"", "\\\"");
+        String realm =
+                RequestPath.bytesOf(rule.basic().realm()).replace("\\", "\\\\").replace("\"", "\\\"");
         this.unauthorized = new LocalReply(
                         401, ErrorCause.UNAUTHORIZED, "this page requires a user name and password", 0)
                 .withHeader("WWW-Authenticate", "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
         rule.users().forEach((name, hash) -> {
-            String encoded = inUtf8(name);
+            String encoded = RequestPath.bytesOf(name);
             users.put(
                     name, new User(encoded, hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, encoded)));
         });
-    }
-
-    /** Encodes text for a header value, in which each character represents one byte. */
-    private static String inUtf8(String text) {
-        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
     private static byte[] identity(String name, String hash) {

@@ -119,18 +119,18 @@ final class FileRequest {
             return () -> run(found);
         }
         if (answer instanceof Resolver.Refusal refusal) {
-            return sending(Response.of(refusal.status().code()));
+            return new Sending(Response.of(refusal.status().code()));
         }
         if (answer instanceof Resolver.AddSlash) {
             // Redirect to the path with a trailing slash. Use 301 only for GET and HEAD. Other methods get 308, because
             // a client may follow a 301 with GET instead of the original method.
             String query =
                     request.target().substring(withoutQuery(request.target()).length());
-            return sending(Response.of(
+            return new Sending(Response.of(
                     lookup != null ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
         }
         if (lookup == null) {
-            return sending(Response.of(405, new HttpHeader("Allow", "GET, HEAD")));
+            return new Sending(Response.of(405, new HttpHeader("Allow", "GET, HEAD")));
         }
         if (answer instanceof Resolver.Listing listing) {
             return () -> list(listing.directory(), root, resolver);
@@ -145,7 +145,7 @@ final class FileRequest {
         if (request.method().equals("GET") && isOwn) {
             lookup.keep(response);
         }
-        return sending(response);
+        return new Sending(response);
     }
 
     /**
@@ -161,7 +161,7 @@ final class FileRequest {
         if (LocalContent.QUERY.equals(checked)) {
             List<HttpHeader> headers = List.of(
                     new HttpHeader(LocalContent.FILE_HEADER, substitute), new HttpHeader("Cache-Control", "no-store"));
-            return Optional.of(sending(Response.withoutBody(Response.head(204, headers, -1))));
+            return Optional.of(new Sending(Response.withoutBody(Response.head(204, headers, -1))));
         }
         return LocalContent.allows(checked, substitute)
                 ? Optional.empty()
@@ -173,7 +173,7 @@ final class FileRequest {
             DiskQueue.Ticket ticket = site.disk()
                     .resume(
                             call,
-                            () -> sending(DirectoryListing.of(directory, root, resolver, site, call)),
+                            () -> new Sending(DirectoryListing.of(directory, root, resolver, site, call)),
                             Runnable::run,
                             this::fail);
             call.onClose(ticket::cancel);
@@ -205,7 +205,7 @@ final class FileRequest {
         submit((root, resolver) -> {
             Resolver.Answer answer = resolver.internal(path.get());
             if (answer instanceof Resolver.StaticFile found) {
-                return sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
+                return new Sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
             }
             int status = ((Resolver.Refusal) answer).status().code();
             logRefusal(
@@ -213,7 +213,7 @@ final class FileRequest {
                     status == 502
                             ? "its directory is not listed in files.internal"
                             : "the file does not exist or is not allowed to be served");
-            return sending(Response.of(status, cookies));
+            return new Sending(Response.of(status, cookies));
         });
     }
 
@@ -221,10 +221,6 @@ final class FileRequest {
         site.php()
                 .orElseThrow()
                 .log("X-Accel-Redirect to " + QuotedText.quote(target) + " was refused, because " + reason);
-    }
-
-    private Runnable sending(Response response) {
-        return new Sending(response);
     }
 
     /**

@@ -22,6 +22,11 @@ import java.util.Optional;
 record FileServer(Site site, FileCache cache, ApplicationProblem stall) implements DirectoryServer {
 
     @Override
+    public String label() {
+        return site.settings().label();
+    }
+
+    @Override
     public void respond(Call given) {
         LoopCall call = (LoopCall) given;
         RequestInfo request = call.request();

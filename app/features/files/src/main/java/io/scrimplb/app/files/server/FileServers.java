@@ -44,15 +44,8 @@ public final class FileServers implements DirectoryServers {
                         new PhpServer(application, address, directory.allowed(), held, disk, temporary, workers));
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
-        Site site = new Site(
-                application,
-                directory,
-                disk,
-                temporary,
-                new ApplicationProblem(application, held),
-                php,
-                limits,
-                refusals);
+        Site site =
+                new Site(directory, disk, temporary, new ApplicationProblem(application, held), php, limits, refusals);
         return new FileServer(site, cache, new ApplicationProblem(application, held));
     }
 }

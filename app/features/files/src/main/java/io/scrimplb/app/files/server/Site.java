@@ -9,7 +9,6 @@ import java.util.Optional;
 
 /** The settings and resources that the requests of one application share. */
 record Site(
-        String application,
         LocalTarget.Directory settings,
         DiskQueue disk,
         TemporaryFiles temporary,

@@ -112,7 +112,6 @@ final class FileCacheTest {
         var settings = new LocalTarget.Directory(
                 root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
         return new Site(
-                "site",
                 settings,
                 new DiskQueue("site"),
                 new TemporaryFiles(Optional.empty()),

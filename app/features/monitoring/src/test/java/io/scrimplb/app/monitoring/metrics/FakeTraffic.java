@@ -9,6 +9,7 @@ import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Traffic counters set by a test. */
 public final class FakeTraffic implements TrafficCounters {
@@ -24,8 +25,10 @@ public final class FakeTraffic implements TrafficCounters {
     }
 
     @Override
-    public Collection<EndpointCounters> endpoints() {
-        return endpoints;
+    public Collection<EndpointCounters> endpoints(Predicate<String> applications) {
+        return endpoints.stream()
+                .filter(counters -> applications.test(counters.application()))
+                .toList();
     }
 
     @Override

@@ -16,7 +16,7 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.StubTraffic;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -256,7 +256,7 @@ final class SimulatedSite {
             return answered;
         }
 
-        private final class Traffic implements Rollouts.Traffic {
+        private final class Traffic implements StubTraffic {
             @Override
             public VersionSample take(String application, ApplicationVersion version) {
                 return VersionSample.EMPTY;

@@ -4,6 +4,7 @@ import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.RequestPath;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -179,8 +180,7 @@ public final class Sessions {
         for (String name : login.headers()) {
             String value = value(name.toLowerCase(Locale.ROOT), user);
             if (!value.isEmpty()) {
-                edits.add(HeaderEdit.set(
-                        name, new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1)));
+                edits.add(HeaderEdit.set(name, RequestPath.bytesOf(value)));
             }
         }
         return List.copyOf(edits);
