@@ -267,7 +267,7 @@ final class BackgroundTrials implements VersionProbes {
                 .map(candidate -> candidate.state().health())
                 .toList();
         boolean allowed =
-                OutlierDetector.mayEject(health, all, upstream.health().maxEjectedPercent());
+                OutlierDetector.mayEject(health, all, upstream.endpointPolicy().maxEjectedPercent());
         if (allowed && !health.isHeld() && health.ejection().eject(reason, loop.now())) {
             trials.eject(upstream, endpoint);
             if (endpoint.state().shouldLogFault(reason.description(), loop.now())) {

@@ -98,7 +98,7 @@ final class UpstreamCompiler {
             specs = List.of();
         }
         Optional<HealthCheckSpec> common =
-                wanted.health().check().flatMap(check -> SpecValidator.healthCheck(name, check, problems));
+                wanted.endpointPolicy().check().flatMap(check -> SpecValidator.healthCheck(name, check, problems));
         Map<EndpointKey, HealthCheckSpec> checks = new HashMap<>();
         Map<EndpointKey, Endpoint> known = new HashMap<>();
         // Traffic is counted per endpoint address. If several members announce the same address, their endpoints share
@@ -207,7 +207,7 @@ final class UpstreamCompiler {
      * just after a proxy restart, when every endpoint looks new.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
-        long length = wanted.health().slowStart().toNanos();
+        long length = wanted.endpointPolicy().slowStart().toNanos();
         if (before == null
                 || length <= 0
                 || now - before.state().sinceNanos() < length

@@ -50,7 +50,7 @@ public record WakeProgress(boolean starting, Map<InetSocketAddress, String> endp
                 upstream.policy(),
                 all,
                 upstream.connection(),
-                upstream.health(),
+                upstream.endpointPolicy(),
                 upstream.queue(),
                 upstream.filters(),
                 upstream.split());

@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +35,7 @@ final class LocalHealthChecksTest {
                         "app",
                         BalancePolicy.ROUND_ROBIN,
                         List.of(new EndpointSpec(EndpointSpec.STATIC_MEMBER, endpoint.address(), 1, false)))
-                .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO));
+                .with(new EndpointPolicy(Optional.of(check), 50, Duration.ZERO));
     }
 
     private CheckChange change() throws InterruptedException {

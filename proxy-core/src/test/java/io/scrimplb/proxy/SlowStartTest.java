@@ -8,8 +8,8 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
@@ -37,7 +37,7 @@ final class SlowStartTest {
             endpoints.add(new EndpointSpec("m" + port, new InetSocketAddress("127.0.0.1", port), 100, false));
         }
         return List.of(new UpstreamSpec("app", BalancePolicy.P2C, endpoints)
-                .with(new HealthSpec(Optional.empty(), 50, length)));
+                .with(new EndpointPolicy(Optional.empty(), 50, length)));
     }
 
     private static List<Integer> startingSlowly(CompiledUpstreams compiled) {
@@ -88,7 +88,7 @@ final class SlowStartTest {
         List<EndpointSpec> endpoints = new ArrayList<>(all.endpoints());
         EndpointSpec last = endpoints.remove(2);
         endpoints.add(new EndpointSpec(last.member(), last.address(), last.weight(), false, false, state, ""));
-        return List.of(new UpstreamSpec(all.name(), all.policy(), endpoints).with(all.health()));
+        return List.of(new UpstreamSpec(all.name(), all.policy(), endpoints).with(all.endpointPolicy()));
     }
 
     @Test

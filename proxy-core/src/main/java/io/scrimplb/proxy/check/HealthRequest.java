@@ -168,7 +168,7 @@ public final class HealthRequest {
     }
 
     private SiteSpec site() {
-        return target.upstream().health().site();
+        return target.upstream().endpointPolicy().site();
     }
 
     /** Cancels the check without reporting a result. */

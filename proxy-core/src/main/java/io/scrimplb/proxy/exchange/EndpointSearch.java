@@ -13,8 +13,8 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.SharedCaching;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointProtocol;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.address.NetworkSet;
@@ -122,12 +122,12 @@ public final class EndpointSearch {
      * @param bound whether the endpoint connection is reserved for this client
      */
     boolean usesConnectionOnce(RequestHead head, boolean bound) {
-        HealthSpec.Reuse reuse = upstream().health().reuse();
+        EndpointPolicy.Reuse reuse = upstream().endpointPolicy().reuse();
         boolean refusesIdle = upstream().connection().protocol() == EndpointProtocol.HTTP
-                && (reuse == HealthSpec.Reuse.NEVER
-                        || (reuse == HealthSpec.Reuse.IF_REPEATABLE && !request.repeatable()));
+                && (reuse == EndpointPolicy.Reuse.NEVER
+                        || (reuse == EndpointPolicy.Reuse.IF_REPEATABLE && !request.repeatable()));
         needsNew = sendsProxyHeader() || (refusesIdle && !bound);
-        askedToClose = (needsNew && !bound) || reuse == HealthSpec.Reuse.NEVER || head.hasUnusualBody();
+        askedToClose = (needsNew && !bound) || reuse == EndpointPolicy.Reuse.NEVER || head.hasUnusualBody();
         expectsPooling = !askedToClose && !bound && !head.upgrade;
         headAsksToClose = askedToClose && !head.upgrade;
         return askedToClose;

@@ -160,7 +160,7 @@ public final class Snapshot {
 
     /** Returns the timeouts with the application's overrides applied. */
     public Deadlines deadlines(Upstream upstream) {
-        EndpointTimeouts own = upstream.health().timeouts();
+        EndpointTimeouts own = upstream.endpointPolicy().timeouts();
         if (own.firstByte().isEmpty() && own.tunnelIdle().isEmpty()) {
             return deadlines;
         }
@@ -174,7 +174,7 @@ public final class Snapshot {
     }
 
     public Duration connectTimeout(Upstream upstream) {
-        return upstream.health().timeouts().connect().orElse(connectTimeout);
+        return upstream.endpointPolicy().timeouts().connect().orElse(connectTimeout);
     }
 
     public ProxyTrust trust() {

@@ -10,7 +10,7 @@ import java.util.List;
  * @param policy the balancing policy
  * @param endpoints the endpoints. If there are none, the application keeps its routes, and requests receive a 503
  * @param connection how to connect to the endpoints
- * @param health how to detect failing endpoints
+ * @param endpointPolicy health checks, timeouts and connection reuse
  * @param queue the concurrency limit and request queue
  * @param filters the filters applied to every request, in order
  * @param split how traffic is split between versions
@@ -20,7 +20,7 @@ public record UpstreamSpec(
         BalancePolicy policy,
         List<EndpointSpec> endpoints,
         ConnectionSpec connection,
-        HealthSpec health,
+        EndpointPolicy endpointPolicy,
         QueueSpec queue,
         List<FilterSpec> filters,
         SplitSpec split) {
@@ -36,7 +36,7 @@ public record UpstreamSpec(
 
     /** An upstream with the default health and queue settings, and without filters. */
     public UpstreamSpec(String name, BalancePolicy policy, List<EndpointSpec> endpoints, ConnectionSpec connection) {
-        this(name, policy, endpoints, connection, HealthSpec.DEFAULT, QueueSpec.DEFAULT, List.of(), SplitSpec.NONE);
+        this(name, policy, endpoints, connection, EndpointPolicy.DEFAULT, QueueSpec.DEFAULT, List.of(), SplitSpec.NONE);
     }
 
     /** Creates an upstream without endpoints, whose requests are answered by a {@code Responder} or another filter. */
@@ -53,22 +53,22 @@ public record UpstreamSpec(
 
     /** Returns a copy with its filters replaced. */
     public UpstreamSpec withOnly(List<FilterSpec> all) {
-        return new UpstreamSpec(name, policy, endpoints, connection, health, queue, all, split);
+        return new UpstreamSpec(name, policy, endpoints, connection, endpointPolicy, queue, all, split);
     }
 
     public UpstreamSpec with(BalancePolicy next) {
-        return new UpstreamSpec(name, next, endpoints, connection, health, queue, filters, split);
+        return new UpstreamSpec(name, next, endpoints, connection, endpointPolicy, queue, filters, split);
     }
 
-    public UpstreamSpec with(HealthSpec next) {
+    public UpstreamSpec with(EndpointPolicy next) {
         return new UpstreamSpec(name, policy, endpoints, connection, next, queue, filters, split);
     }
 
     public UpstreamSpec with(QueueSpec next) {
-        return new UpstreamSpec(name, policy, endpoints, connection, health, next, filters, split);
+        return new UpstreamSpec(name, policy, endpoints, connection, endpointPolicy, next, filters, split);
     }
 
     public UpstreamSpec with(SplitSpec next) {
-        return new UpstreamSpec(name, policy, endpoints, connection, health, queue, filters, next);
+        return new UpstreamSpec(name, policy, endpoints, connection, endpointPolicy, queue, filters, next);
     }
 }

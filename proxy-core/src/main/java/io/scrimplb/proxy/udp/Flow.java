@@ -154,7 +154,7 @@ final class Flow {
 
     /** Performs the periodic checks. Returns false if the flow must be ended. */
     boolean sweep(long nowNanos) {
-        Duration own = upstream.health().timeouts().tunnelIdle().orElse(null);
+        Duration own = upstream.endpointPolicy().timeouts().tunnelIdle().orElse(null);
         long idleNanos = own != null ? own.toNanos() : lasting ? IDLE_NANOS : FIRST_IDLE_NANOS;
         if (nowNanos - usedNanos >= idleNanos || !followRoutes()) {
             return false;

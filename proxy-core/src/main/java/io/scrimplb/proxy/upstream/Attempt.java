@@ -443,7 +443,8 @@ public final class Attempt {
             return true;
         }
         // An application that sets its own idle timeout has decided how long a download may occupy it.
-        return upstream.health().timeouts().tunnelIdle().isEmpty() && state.inFlight() >= pick.capacity(current);
+        return upstream.endpointPolicy().timeouts().tunnelIdle().isEmpty()
+                && state.inFlight() >= pick.capacity(current);
     }
 
     /**
@@ -479,8 +480,9 @@ public final class Attempt {
      * @param askedNanos when the request was sent
      */
     public boolean isRetryDue(long askedNanos) {
-        Duration limit =
-                upstream == null ? null : upstream.health().retryTimeout().orElse(null);
+        Duration limit = upstream == null
+                ? null
+                : upstream.endpointPolicy().retryTimeout().orElse(null);
         return limit != null && session == null && loop.now() - askedNanos >= limit.toNanos();
     }
 

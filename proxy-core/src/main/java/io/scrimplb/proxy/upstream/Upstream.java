@@ -9,8 +9,8 @@ import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
@@ -140,8 +140,8 @@ public record Upstream(
         return spec.connection();
     }
 
-    public HealthSpec health() {
-        return spec.health();
+    public EndpointPolicy endpointPolicy() {
+        return spec.endpointPolicy();
     }
 
     public QueueSpec limits() {

@@ -10,9 +10,9 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -94,7 +94,7 @@ class AdminStateTest {
                 new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint(a, first), endpoint(b, second)));
         boolean checked = first == AdminState.DISABLED && second == AdminState.DRAINING;
         return SpecBuilder.web()
-                .upstream(checked ? upstream.with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)) : upstream)
+                .upstream(checked ? upstream.with(new EndpointPolicy(Optional.of(check), 50, Duration.ZERO)) : upstream)
                 .route("*", "/", "app");
     }
 

@@ -9,8 +9,8 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.testing.Part;
@@ -115,15 +115,15 @@ class BusyEndpointTest {
         ServerSocket host = proxy.with(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
         EndpointSpec endpoint = SpecBuilder.endpoint((InetSocketAddress) host.getLocalSocketAddress(), 100, false);
         UpstreamSpec upstream = new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint));
-        HealthSpec usual = upstream.health();
-        HealthSpec withoutReuse = new HealthSpec(
+        EndpointPolicy usual = upstream.endpointPolicy();
+        EndpointPolicy withoutReuse = new EndpointPolicy(
                 usual.check(),
                 usual.maxEjectedPercent(),
                 usual.slowStart(),
                 usual.retryTimeout(),
                 usual.site(),
                 usual.timeouts(),
-                HealthSpec.Reuse.NEVER);
+                EndpointPolicy.Reuse.NEVER);
         proxy.start(SpecBuilder.web().upstream(upstream.with(withoutReuse)).route("*", "/", "app"));
         long start = System.nanoTime();
         List<RawClient> clients = List.of(

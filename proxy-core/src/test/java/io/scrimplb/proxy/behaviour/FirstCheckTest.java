@@ -8,9 +8,9 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.Part;
@@ -43,7 +43,7 @@ class FirstCheckTest {
         HealthCheckSpec check = new HealthCheckSpec(path, Duration.ofHours(1), NEVER, 1, 3);
         return SpecBuilder.web()
                 .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoints))
-                        .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
+                        .with(new EndpointPolicy(Optional.of(check), 50, Duration.ZERO)))
                 .route("*", "/", "app");
     }
 
@@ -163,7 +163,7 @@ class FirstCheckTest {
                                 "app",
                                 new BalancePolicy.Sticky(BalancePolicy.ROUND_ROBIN),
                                 List.of(SpecBuilder.endpoint(busy.address(), 100, false), steady()))
-                        .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
+                        .with(new EndpointPolicy(Optional.of(check), 50, Duration.ZERO)))
                 .route("*", "/", "app"));
         RawClient client = proxy.client();
         String cookie = "Cookie: "

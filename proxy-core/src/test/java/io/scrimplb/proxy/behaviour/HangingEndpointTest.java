@@ -10,8 +10,8 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.MachineDelay;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.Part;
@@ -74,7 +74,7 @@ final class HangingEndpointTest {
         List<EndpointSpec> endpoints = Stream.of(hanging(target -> hangs), good(), good())
                 .map(one -> SpecBuilder.endpoint(one.address(), 100, false))
                 .toList();
-        HealthSpec retrying = new HealthSpec(
+        EndpointPolicy retrying = new EndpointPolicy(
                 Optional.empty(), 50, Duration.ZERO, Optional.of(Duration.ofSeconds(1)), SiteSpec.UNKNOWN);
         proxy.start(SpecBuilder.web()
                 .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints).with(retrying))

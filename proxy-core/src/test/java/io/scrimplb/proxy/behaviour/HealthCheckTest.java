@@ -16,13 +16,13 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.StatusRange;
@@ -63,7 +63,7 @@ class HealthCheckTest {
                 .map(address -> SpecBuilder.endpoint(address, SpecBuilder.DEFAULT_WEIGHT, false))
                 .toList();
         UpstreamSpec plain = new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints, connection);
-        return SpecBuilder.bare().upstream(plain.with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)));
+        return SpecBuilder.bare().upstream(plain.with(new EndpointPolicy(Optional.of(check), 50, Duration.ZERO)));
     }
 
     static SpecBuilder checked(InetSocketAddress... addresses) {

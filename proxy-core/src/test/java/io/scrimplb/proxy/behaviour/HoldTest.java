@@ -21,10 +21,10 @@ import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.SplitSpec;
@@ -153,7 +153,7 @@ class HoldTest {
                                 "app",
                                 BalancePolicy.ROUND_ROBIN,
                                 List.of(endpoint(app.address()), endpoint(b.address())))
-                        .with(HealthSpec.DEFAULT.with(Optional.of(check))))
+                        .with(EndpointPolicy.DEFAULT.with(Optional.of(check))))
                 .route("*", "/", "app"));
         until(() -> facts(0).contains(EndpointFact.UNHEALTHY));
 

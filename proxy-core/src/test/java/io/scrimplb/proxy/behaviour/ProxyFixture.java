@@ -282,7 +282,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                         upstream.policy(),
                         upstream.endpoints().stream().map(endpoint).toList(),
                         connection.apply(upstream.connection()),
-                        upstream.health(),
+                        upstream.endpointPolicy(),
                         upstream.queue(),
                         upstream.filters(),
                         upstream.split()))

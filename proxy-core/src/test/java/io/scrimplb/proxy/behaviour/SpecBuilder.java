@@ -209,7 +209,7 @@ final class SpecBuilder {
 
     /** For all applications so far. */
     SpecBuilder timeouts(EndpointTimeouts own) {
-        upstreams.replaceAll(upstream -> upstream.with(upstream.health().with(own)));
+        upstreams.replaceAll(upstream -> upstream.with(upstream.endpointPolicy().with(own)));
         return this;
     }
 

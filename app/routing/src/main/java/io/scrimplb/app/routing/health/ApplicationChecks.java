@@ -4,9 +4,9 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.LocalUpstream;
 import io.scrimplb.proxy.LocalHealthChecks;
 import io.scrimplb.proxy.check.CheckResult;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
@@ -78,7 +78,7 @@ public final class ApplicationChecks implements AutoCloseable {
         List<UpstreamSpec> checked = applications.entrySet().stream()
                 .filter(entry -> !held.contains(entry.getKey().name()))
                 .flatMap(entry -> LocalUpstream.of(entry.getKey(), entry.getValue()).stream())
-                .filter(upstream -> upstream.health().check().isPresent())
+                .filter(upstream -> upstream.endpointPolicy().check().isPresent())
                 .map(ApplicationChecks::withShorterInterval)
                 .toList();
         if (!closed && (checks != null || !checked.isEmpty())) {
@@ -119,7 +119,7 @@ public final class ApplicationChecks implements AutoCloseable {
         if (upstream == null || closed) {
             return CompletableFuture.completedFuture(new CheckResult(CheckResult.Kind.FAILED, "it cannot be checked"));
         }
-        Optional<HealthCheckSpec> own = upstream.health().check();
+        Optional<HealthCheckSpec> own = upstream.endpointPolicy().check();
         HealthCheckSpec check = own.filter(candidate -> candidate.path().isPresent())
                 .orElseGet(() -> new HealthCheckSpec(
                         Optional.of(firstPath(application, upstream)),
@@ -130,7 +130,7 @@ public final class ApplicationChecks implements AutoCloseable {
                         1,
                         1));
         CompletableFuture<CheckResult> result = new CompletableFuture<>();
-        running().checkOnce(upstream.with(upstream.health().with(Optional.of(check))), result::complete);
+        running().checkOnce(upstream.with(upstream.endpointPolicy().with(Optional.of(check))), result::complete);
         return result;
     }
 
@@ -152,10 +152,11 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     private static UpstreamSpec withShorterInterval(UpstreamSpec upstream) {
-        HealthSpec health = upstream.health();
-        Optional<HealthCheckSpec> check = health.check()
+        EndpointPolicy endpointPolicy = upstream.endpointPolicy();
+        Optional<HealthCheckSpec> check = endpointPolicy
+                .check()
                 .map(wanted -> wanted.interval().compareTo(MAX_INTERVAL) <= 0 ? wanted : wanted.every(MAX_INTERVAL));
-        return upstream.with(health.with(check));
+        return upstream.with(endpointPolicy.with(check));
     }
 
     @Override

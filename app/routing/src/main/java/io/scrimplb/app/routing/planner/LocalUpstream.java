@@ -59,7 +59,7 @@ public final class LocalUpstream {
                             List.of(new EndpointSpec(address, Upstreams.content(application.options()))),
                             ConnectionTerms.of(application.options())
                                     .toSpec(application.protocol(), domain, settings.filters()))
-                    .with(Upstreams.health(settings.health(), application.protocol())
+                    .with(Upstreams.endpointPolicy(settings.endpointPolicy(), application.protocol())
                             .with(site))
                     .with(settings.filters().stream()
                             .filter(filter -> filter.unconditional() instanceof HeadersSpec

@@ -21,10 +21,10 @@ import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.HstsSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
@@ -88,16 +88,17 @@ final class Upstreams {
         if (usesResources(first.settings().balance())) {
             reportUnknownResources(application);
         }
-        HealthSpec health = first.settings().health();
+        EndpointPolicy endpointPolicy = first.settings().endpointPolicy();
         // No backend process watches the server of a lease, so only a check can notice that it has failed.
-        if (health.check().isEmpty()
+        if (endpointPolicy.check().isEmpty()
                 && application.members().stream()
                         .anyMatch(member -> member.source().kind() == Source.Kind.LEASE)) {
-            health = health.with(CONNECT);
+            endpointPolicy = endpointPolicy.with(CONNECT);
         }
         List<String> hosts = first.hosts();
         int port = first.routes().get(0).port();
-        health = health(health, protocol).with(new SiteSpec(checkedHost(hosts), port, listeners.isEncrypted(port)));
+        endpointPolicy = endpointPolicy(endpointPolicy, protocol)
+                .with(new SiteSpec(checkedHost(hosts), port, listeners.isEncrypted(port)));
 
         // Only HTTP can show a maintenance page.
         boolean disabled = !protocol.isHttp()
@@ -105,9 +106,9 @@ final class Upstreams {
         return new UpstreamSpec(
                 first.name(),
                 first.settings().balance(),
-                endpoints(application, health, disabled),
+                endpoints(application, endpointPolicy, disabled),
                 connection.toSpec(protocol, exactDomain(hosts), filters),
-                health,
+                endpointPolicy,
                 first.settings().queue(),
                 filters,
                 application.rollout().plan().split());
@@ -200,7 +201,8 @@ final class Upstreams {
                 && source.claims().allowsDomain(below);
     }
 
-    private List<EndpointSpec> endpoints(MergedApplication application, HealthSpec health, boolean disabled) {
+    private List<EndpointSpec> endpoints(
+            MergedApplication application, EndpointPolicy endpointPolicy, boolean disabled) {
         // The weight of a child load balancer is the sum of its endpoints' weights, and can exceed the maximum.
         int largest = MAX_WEIGHT;
         for (Candidate member : application.members()) {
@@ -221,7 +223,11 @@ final class Upstreams {
                     int scaled =
                             weight == 0 ? 0 : (int) Math.max(1, Math.round((double) weight * MAX_WEIGHT / largest));
                     endpoints.add(endpoint(
-                            member, address, scaled, disabled ? AdminState.DISABLED : state(member, address), health));
+                            member,
+                            address,
+                            scaled,
+                            disabled ? AdminState.DISABLED : state(member, address),
+                            endpointPolicy));
                 }
             }
         }
@@ -236,12 +242,12 @@ final class Upstreams {
     }
 
     private static EndpointSpec endpoint(
-            Candidate member, InetSocketAddress address, int weight, AdminState state, HealthSpec common) {
+            Candidate member, InetSocketAddress address, int weight, AdminState state, EndpointPolicy common) {
         Application application = member.application();
         Source source = member.source();
         Optional<Branch> branch = Optional.ofNullable(application.branch());
         // An endpoint keeps its own check, because a new release may have moved /health.
-        Optional<HealthCheckSpec> ownCheck = health(member.settings().health(), application.protocol())
+        Optional<HealthCheckSpec> ownCheck = endpointPolicy(member.settings().endpointPolicy(), application.protocol())
                 .check()
                 .filter(check -> branch.isEmpty() && !common.check().equals(Optional.of(check)));
         return new EndpointSpec(
@@ -309,7 +315,7 @@ final class Upstreams {
     }
 
     /** Adapts a health check to a protocol. Without HTTP it only opens a connection, and UDP has no check. */
-    static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
+    static EndpointPolicy endpointPolicy(EndpointPolicy wanted, ApplicationProtocol protocol) {
         return wanted.with(wanted.check()
                 .filter(check -> protocol.usesTcp())
                 .map(check -> new HealthCheckSpec(

@@ -12,9 +12,9 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -39,7 +39,7 @@ class SharedHealthChecksTest {
         HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofMillis(20), Duration.ofSeconds(20), 1, 3);
         UpstreamSpec upstream = new UpstreamSpec(
                         "web", BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec("web-1", endpoint, 1, false)))
-                .with(new HealthSpec(Optional.of(check), 0, Duration.ZERO));
+                .with(new EndpointPolicy(Optional.of(check), 0, Duration.ZERO));
         return new ProxySpec(
                 1, List.of(), List.of(), List.of(upstream), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of());
     }

@@ -19,10 +19,10 @@ import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.LocalEndpoint;
@@ -74,7 +74,7 @@ final class LocalEndpointsTest {
     private final LocalApplications local = applications(Optional.empty());
     private volatile RequestInfo received;
     private volatile int status = 200;
-    private HealthSpec health = HealthSpec.DEFAULT;
+    private EndpointPolicy endpointPolicy = EndpointPolicy.DEFAULT;
     private ProxyEngine proxy;
 
     @AfterEach
@@ -139,7 +139,7 @@ final class LocalEndpointsTest {
                         raw ? List.of() : List.of(new RouteSpec("in", "site.test", "/", "a")),
                         List.of(new UpstreamSpec(
                                         "a", BalancePolicy.ROUND_ROBIN, List.of(endpoints), ConnectionSpec.of(protocol))
-                                .with(health)
+                                .with(endpointPolicy)
                                 .with(QueueSpec.DEFAULT.withoutWaiting())))))
                 .isEmpty();
         return proxy.boundListeners().get("in").getPort();
@@ -186,7 +186,8 @@ final class LocalEndpointsTest {
         apply(EndpointProtocol.HTTP, new EndpointSpec(endpoint.address()));
         assertThat(ask(port, "GET /").status()).isEqualTo(502);
 
-        health = health.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
+        endpointPolicy =
+                endpointPolicy.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
         proxyTo(new EndpointSpec(endpoint.address()));
         await().until(() -> !proxy.unhealthy().isEmpty());
         assertThat(received).isNull();
@@ -212,7 +213,8 @@ final class LocalEndpointsTest {
 
     @Test
     void healthChecksAskTheDirectory() {
-        health = health.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
+        endpointPolicy =
+                endpointPolicy.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
         status = 503;
         proxyTo(serve(files("/one")));
         await().untilAsserted(() -> assertThat(proxy.unhealthy())
@@ -340,7 +342,8 @@ final class LocalEndpointsTest {
     @EnumSource(names = {"AUTO", "NIO"})
     void healthChecksDialTheSocket(Transport transport) throws IOException {
         ServerSocketChannel application = listen();
-        health = health.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
+        endpointPolicy =
+                endpointPolicy.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
         proxyTo(transport, EndpointProtocol.HTTP, serve(socket()));
         answer(closing(application.accept()), OK.replace("200", "503"));
         await().untilAsserted(() -> assertThat(proxy.unhealthy())

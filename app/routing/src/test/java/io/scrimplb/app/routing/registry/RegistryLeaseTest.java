@@ -144,7 +144,7 @@ class RegistryLeaseTest {
                 .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow();
-        return upstream.health().check();
+        return upstream.endpointPolicy().check();
     }
 
     @Test

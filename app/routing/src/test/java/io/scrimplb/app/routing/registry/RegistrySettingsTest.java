@@ -51,7 +51,7 @@ final class RegistrySettingsTest {
     }
 
     private HealthCheckSpec check() {
-        return upstream().health().check().orElseThrow();
+        return upstream().endpointPolicy().check().orElseThrow();
     }
 
     @Test
@@ -61,7 +61,7 @@ final class RegistrySettingsTest {
 
         assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
         assertThat(check().path()).contains("/up");
-        assertThat(upstream().health().site()).isEqualTo(new SiteSpec(Optional.of("shop.test"), 8443, false));
+        assertThat(upstream().endpointPolicy().site()).isEqualTo(new SiteSpec(Optional.of("shop.test"), 8443, false));
         assertThat(cluster.problems()).isEmpty();
     }
 
@@ -70,7 +70,7 @@ final class RegistrySettingsTest {
         cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{}"));
         cluster.backend("web2", shop(ApplicationProtocol.HTTP, "{\"health\":{\"path\":\"/up\"}}"));
 
-        assertThat(upstream().health().check()).isEmpty();
+        assertThat(upstream().endpointPolicy().check()).isEmpty();
         assertThat(upstream().endpoints())
                 .extracting(endpoint -> endpoint.check().flatMap(HealthCheckSpec::path))
                 .containsExactly(Optional.empty(), Optional.of("/up"));

@@ -173,7 +173,7 @@ final class RegistryUdpTest {
         cluster.backend("a", udp("dns", 8053), tcp("db", 8053)).decide("defaults", "applications", "{'health': {}}");
 
         assertThat(cluster.registry.spec().upstreams())
-                .filteredOn(upstream -> upstream.health().check().isPresent())
+                .filteredOn(upstream -> upstream.endpointPolicy().check().isPresent())
                 .extracting(UpstreamSpec::name)
                 .containsExactly("db");
     }

@@ -144,7 +144,15 @@ final class ForwardAuthTest {
         assertThat(response.values("Location")).containsExactly("https://auth.example.com/?rd=back");
         assertThat(response.values("Set-Cookie")).containsExactly("a=1", "b=2");
         assertThat(response.text()).endsWith("Found");
-        Map<Integer, List<String>> causes = Map.of(401, List.of("unauthorized"), 403, List.of("not-allowed"), 404, List.of("not-found"), 500, List.of("refused"));
+        Map<Integer, List<String>> causes = Map.of(
+                401,
+                List.of("unauthorized"),
+                403,
+                List.of("not-allowed"),
+                404,
+                List.of("not-found"),
+                500,
+                List.of("refused"));
         for (int status : new int[] {300, 304, 401, 403, 404, 500}) {
             answers = exchange -> LocalHttp.text(exchange, status, "");
             Response refused = site.get(APP + "/", SESSION);

@@ -12,7 +12,7 @@ import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,9 +91,9 @@ final class ContainerLabelsTest {
         assertThat(ApplicationDefaults.BUILT_IN
                         .of(application.withOrigin(new Origin(Origin.Kind.CONTAINER, "web", 0)))
                         .orElseThrow()
-                        .health()
+                        .endpointPolicy()
                         .reuse())
-                .isEqualTo(HealthSpec.Reuse.IF_REPEATABLE);
+                .isEqualTo(EndpointPolicy.Reuse.IF_REPEATABLE);
     }
 
     @Test

@@ -10,9 +10,9 @@ import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import java.util.function.Function;
  * The settings that control how a load balancer handles an application's requests.
  *
  * @param balance how endpoints are chosen
- * @param health how failing endpoints are detected
+ * @param endpointPolicy health checks, timeouts and connection reuse
  * @param queue the request limit per endpoint and the queueing of excess requests
  * @param filters the filters applied to every request, in order
  * @param rollout how traffic moves to new versions
@@ -31,7 +31,7 @@ import java.util.function.Function;
  */
 public record ApplicationSettings(
         BalancePolicy balance,
-        HealthSpec health,
+        EndpointPolicy endpointPolicy,
         QueueSpec queue,
         List<FilterSpec> filters,
         RolloutSettings rollout,
@@ -40,13 +40,13 @@ public record ApplicationSettings(
             getter(BalanceSchema.BALANCE, all -> all.balance),
             getter(RolloutSchema.ROLLOUT, all -> all.rollout),
             getter(SettingsSchema.FILTERS, all -> all.filters),
-            getter(SettingsSchema.HEALTH, all -> all.health.check()),
-            getter(SettingsSchema.MAX_EJECTED, all -> all.health.maxEjectedPercent()),
-            getter(SettingsSchema.RETRY_TIMEOUT, all -> all.health.retryTimeout()),
-            getter(TimeoutSchema.OWN_TIMEOUTS, all -> all.health.timeouts()),
-            getter(SettingsSchema.ALWAYS_REUSE, all -> all.health.reuse() == HealthSpec.Reuse.ALWAYS),
-            getter(SettingsSchema.REUSE_CONNECTIONS, all -> all.health.reuse() != HealthSpec.Reuse.NEVER),
-            getter(SettingsSchema.SLOW_START, all -> all.health.slowStart()),
+            getter(SettingsSchema.HEALTH, all -> all.endpointPolicy.check()),
+            getter(SettingsSchema.MAX_EJECTED, all -> all.endpointPolicy.maxEjectedPercent()),
+            getter(SettingsSchema.RETRY_TIMEOUT, all -> all.endpointPolicy.retryTimeout()),
+            getter(TimeoutSchema.OWN_TIMEOUTS, all -> all.endpointPolicy.timeouts()),
+            getter(SettingsSchema.ALWAYS_REUSE, all -> all.endpointPolicy.reuse() == EndpointPolicy.Reuse.ALWAYS),
+            getter(SettingsSchema.REUSE_CONNECTIONS, all -> all.endpointPolicy.reuse() != EndpointPolicy.Reuse.NEVER),
+            getter(SettingsSchema.SLOW_START, all -> all.endpointPolicy.slowStart()),
             getter(SettingsSchema.MAX_IN_FLIGHT, all -> all.queue.maxInFlight()),
             getter(SettingsSchema.QUEUE_SIZE, all -> all.queue.maxWaiting()),
             getter(SettingsSchema.QUEUE_TIMEOUT, all -> all.queue.maxWait()));

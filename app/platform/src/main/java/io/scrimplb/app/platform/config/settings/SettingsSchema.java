@@ -24,10 +24,10 @@ import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.CookieSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
@@ -306,7 +306,7 @@ public final class SettingsSchema {
     static ApplicationSettings toSettings(SettingsLayer all) {
         return new ApplicationSettings(
                 balance(all),
-                new HealthSpec(
+                new EndpointPolicy(
                         all.find(HEALTH.name(), HealthCheckSpec.class),
                         need(all, MAX_EJECTED),
                         need(all, SLOW_START),
@@ -363,11 +363,11 @@ public final class SettingsSchema {
         return isOn(all, BalanceSchema.STICKY) ? new BalancePolicy.Sticky(chosen, cookie) : chosen;
     }
 
-    private static HealthSpec.Reuse reuse(SettingsLayer all) {
+    private static EndpointPolicy.Reuse reuse(SettingsLayer all) {
         if (!isOn(all, REUSE_CONNECTIONS)) {
-            return HealthSpec.Reuse.NEVER;
+            return EndpointPolicy.Reuse.NEVER;
         }
-        return isOn(all, ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
+        return isOn(all, ALWAYS_REUSE) ? EndpointPolicy.Reuse.ALWAYS : EndpointPolicy.Reuse.IF_REPEATABLE;
     }
 
     /** Returns the value or the default of a setting that has no converter. */

@@ -21,11 +21,11 @@ import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.StatusRange;
@@ -70,7 +70,7 @@ final class ApplicationDefaultsTest {
         assertThat(BUILT_IN)
                 .isEqualTo(new ApplicationSettings(
                         BalancePolicy.P2C,
-                        HealthSpec.DEFAULT,
+                        EndpointPolicy.DEFAULT,
                         QueueSpec.DEFAULT,
                         List.of(),
                         RolloutSettings.DEFAULT,
@@ -96,7 +96,7 @@ final class ApplicationDefaultsTest {
                 .isEqualTo(Loading.settings(application))
                 .isEqualTo(new ApplicationSettings(
                         new BalancePolicy.Sticky(new BalancePolicy.RandomChoice()),
-                        new HealthSpec(
+                        new EndpointPolicy(
                                 Optional.of(new HealthCheckSpec(
                                         Optional.of("/up?full=1"),
                                         Optional.empty(),
@@ -157,8 +157,8 @@ final class ApplicationDefaultsTest {
 
         assertThat(defaults.settings().queue().maxInFlight()).isEqualTo(50);
         assertThat(settings.queue().maxInFlight()).isEqualTo(60);
-        assertThat(settings.health().slowStart()).isEqualTo(Duration.ofSeconds(10));
-        assertThat(settings.health().check())
+        assertThat(settings.endpointPolicy().slowStart()).isEqualTo(Duration.ofSeconds(10));
+        assertThat(settings.endpointPolicy().check())
                 .hasValueSatisfying(check -> assertThat(check.path()).isEmpty());
 
         assertThat(settings.filters())

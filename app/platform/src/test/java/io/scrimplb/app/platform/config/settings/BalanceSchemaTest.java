@@ -91,8 +91,8 @@ final class BalanceSchemaTest {
         assertThat(EndpointTokens.OPEN.cookieOf("shop", cookie) + cookie.attributes())
                 .isEqualTo("lb; Path=/shop; Domain=a.test; Max-Age=3600; SameSite=None");
         assertThat(cookie.isSecure(false)).isTrue();
-        assertThat(settings.health().check().orElseThrow().host()).contains("inner.test");
-        assertThat(settings.health().retryTimeout()).contains(Duration.ofSeconds(2));
+        assertThat(settings.endpointPolicy().check().orElseThrow().host()).contains("inner.test");
+        assertThat(settings.endpointPolicy().retryTimeout()).contains(Duration.ofSeconds(2));
     }
 
     @Test
@@ -114,8 +114,8 @@ final class BalanceSchemaTest {
                         "app", "{\"health\": {\"host\": \"localhost:8000\"}, \"retry-timeout\": \"off\"}"))
                 .orElseThrow();
 
-        assertThat(settings.health().check().orElseThrow().host()).contains("localhost:8000");
-        assertThat(settings.health().retryTimeout()).isEmpty();
+        assertThat(settings.endpointPolicy().check().orElseThrow().host()).contains("localhost:8000");
+        assertThat(settings.endpointPolicy().retryTimeout()).isEmpty();
     }
 
     @Test

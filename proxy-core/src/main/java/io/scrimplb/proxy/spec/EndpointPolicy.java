@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Specifies how the proxy detects and handles failing endpoints in an upstream.
+ * Specifies how the proxy treats the endpoints of an upstream: how it detects and handles their failures, how long it waits for them, and whether it reuses connections.
  *
  * @param check the periodic health check, if any
  * @param maxEjectedPercent the percentage of endpoints that may be ejected for failing requests, from 0 to 100
@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param timeouts the endpoint timeouts
  * @param reuse which requests may reuse an HTTP/1.1 connection
  */
-public record HealthSpec(
+public record EndpointPolicy(
         Optional<HealthCheckSpec> check,
         int maxEjectedPercent,
         Duration slowStart,
@@ -44,10 +44,10 @@ public record HealthSpec(
      * The default settings. There are no health checks, up to half of the endpoints may be taken out of use after
      * failures, and traffic to a new endpoint ramps up over 30 seconds.
      */
-    public static final HealthSpec DEFAULT = new HealthSpec(Optional.empty(), 50, Duration.ofSeconds(30));
+    public static final EndpointPolicy DEFAULT = new EndpointPolicy(Optional.empty(), 50, Duration.ofSeconds(30));
 
     /** Creates a spec that uses the proxy's timeouts. */
-    public HealthSpec(
+    public EndpointPolicy(
             Optional<HealthCheckSpec> check,
             int maxEjectedPercent,
             Duration slowStart,
@@ -57,19 +57,19 @@ public record HealthSpec(
     }
 
     /** Creates a spec with no retry timeout, for an application whose public address is unknown. */
-    public HealthSpec(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
+    public EndpointPolicy(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
         this(check, maxEjectedPercent, slowStart, Optional.empty(), SiteSpec.UNKNOWN);
     }
 
-    public HealthSpec with(Optional<HealthCheckSpec> other) {
-        return new HealthSpec(other, maxEjectedPercent, slowStart, retryTimeout, site, timeouts, reuse);
+    public EndpointPolicy with(Optional<HealthCheckSpec> other) {
+        return new EndpointPolicy(other, maxEjectedPercent, slowStart, retryTimeout, site, timeouts, reuse);
     }
 
-    public HealthSpec with(SiteSpec other) {
-        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, other, timeouts, reuse);
+    public EndpointPolicy with(SiteSpec other) {
+        return new EndpointPolicy(check, maxEjectedPercent, slowStart, retryTimeout, other, timeouts, reuse);
     }
 
-    public HealthSpec with(EndpointTimeouts other) {
-        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, site, other, reuse);
+    public EndpointPolicy with(EndpointTimeouts other) {
+        return new EndpointPolicy(check, maxEjectedPercent, slowStart, retryTimeout, site, other, reuse);
     }
 }
