@@ -114,9 +114,9 @@ public record Explanation(
     /**
      * A reason why requests avoid an endpoint.
      *
-     * @param condition a short name for the reason, such as "draining"
+     * @param fact a short name for the reason, such as "draining"
      */
-    public record Objection(String condition, String reason, Optional<Instant> since) {}
+    public record Objection(String fact, String reason, Optional<Instant> since) {}
 
     /**
      * The outcome of the request from the client's point of view.

@@ -240,7 +240,7 @@ final class UpstreamPreviewTest {
 
         assertThat(preview.mustWait()).isTrue();
         assertThat(preview.step().endpoints().get(0).objections())
-                .extracting(Objection::condition)
+                .extracting(Objection::fact)
                 .containsExactly("suspected", "leaving", "draining", "disabled", "ejected", "unhealthy", "full");
     }
 }

@@ -8,7 +8,6 @@ import io.scrimplb.proxy.explain.Explanation.EndpointStep;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.explain.Explanation.FilterStep;
 import io.scrimplb.proxy.explain.Explanation.ListenerStep;
-import io.scrimplb.proxy.explain.Explanation.Objection;
 import io.scrimplb.proxy.explain.Explanation.RouteStep;
 import io.scrimplb.proxy.explain.Explanation.UpstreamStep;
 import java.time.Instant;
@@ -134,9 +133,13 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
                             .orElse(Map.of()),
                     step.candidate(),
                     step.share().stream().mapToObj(ExplainReport::rounded).findAny(),
-                    step.objections());
+                    step.objections().stream()
+                            .map(objection -> new Objection(objection.fact(), objection.reason(), objection.since()))
+                            .toList());
         }
     }
+
+    public record Objection(String condition, String reason, Optional<Instant> since) {}
 
     private static double rounded(double value) {
         return Math.round(value * THOUSAND) / THOUSAND;
