@@ -76,7 +76,12 @@ class ExplainCommandTest {
                         List::of,
                         page -> {},
                         StatusJson.of(() -> status),
-                        List.of(new ExplainResource(proxy::explain, () -> status, List::of, text -> text).resource())));
+                        List.of(new ExplainResource(
+                                        request -> proxy.explain(request, upstream -> upstream),
+                                        () -> status,
+                                        List::of,
+                                        text -> text)
+                                .resource())));
     }
 
     private static EndpointSpec endpoint(String address, int weight, boolean suspected) {
