@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Buffers are counted automatically, and callers report other allocations with {@link #charge}. The running total
  * overestimates usage over time, so we regularly measure all connections. This is called an audit. If the measured
- * usage is over budget, we close connections; see {@link EvictionOrder}.
+ * usage is over budget, we close connections; see {@link EvictionOrder}. Before that happens, we lower the water marks of
+ * client sockets. We also limit the receive buffer of every socket that uploads.
  *
  * <p>No client has a limit of its own. Until an area of the budget is exhausted, one client may use all of it.
  */
@@ -37,10 +38,16 @@ public final class MemoryLedger {
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
-     * When closing connections, we free an extra 1/16 of the budget. This keeps the next connection from triggering
-     * another expensive audit.
+     * A step is 1/16 of this loop's share of an area. Usage may grow by a step between two checks. When closing
+     * connections, we free an extra step, so that the next connection does not trigger another expensive audit.
      */
-    private static final int STEPS = 16;
+    private static final int STEPS_PER_SHARE = 16;
+
+    /** A library sends most bytes at once, so several steps of them may pass between two audits. */
+    private static final int LIBRARY_STEPS = 4;
+
+    /** A loop that holds no more than this many steps never frees memory for the other loops. */
+    private static final int EXEMPT_STEPS = 4;
 
     /**
      * Once the process is 1/8 over its memory budget, every event loop may close connections. Until then, only the
@@ -89,9 +96,14 @@ public final class MemoryLedger {
     private long chargedBytes;
 
     private long maxChargedBytes;
+
+    /** The kernel's receive buffers of the sockets that have stalled since the last check. */
     private long newlyStalledBytes;
-    private long passedBytes;
-    private long maxPassedBytes;
+
+    /** The bytes {@linkplain #passedToLibrary passed to a library} since the last audit. */
+    private long libraryBytes;
+
+    private long maxLibraryBytes;
 
     /**
      * When the total size of the unpooled direct buffers exceeds this threshold, the loop rechecks its memory use
@@ -140,7 +152,7 @@ public final class MemoryLedger {
      * later. This call never closes a connection.
      */
     public void passedToLibrary(int bytes) {
-        passedBytes += bytes;
+        libraryBytes += bytes;
     }
 
     /**
@@ -151,7 +163,7 @@ public final class MemoryLedger {
         if (auditing) {
             return;
         }
-        boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || passedBytes > maxPassedBytes;
+        boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || libraryBytes > maxLibraryBytes;
         if (chargedBytes > maxChargedBytes) {
             due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
             chargedBytes = 0;
@@ -220,7 +232,7 @@ public final class MemoryLedger {
         auditing = true;
         try {
             throttled.expire(nowNanos);
-            count();
+            recount();
             adaptToScarcity();
             if (budget.utilization() > OBSERVED_FROM) {
                 loop.forEachSweepable(holder -> order.observe(holder, nowNanos));
@@ -263,18 +275,18 @@ public final class MemoryLedger {
         chargedBytes = 0;
         maxChargedBytes = step(Area.HEAP);
         newlyStalledBytes = 0;
-        passedBytes = 0;
-        maxPassedBytes = 4 * step(Area.BUFFERS);
+        libraryBytes = 0;
+        maxLibraryBytes = LIBRARY_STEPS * step(Area.BUFFERS);
         maxAllocatedBytes = Math.max(
                 scarce ? budget.limit(Area.BUFFERS) : scarceBytes(),
                 TightAllocator.unpooledBytes() + step(Area.BUFFERS));
     }
 
     private long step(Area area) {
-        return budget.share(area) / STEPS;
+        return budget.share(area) / STEPS_PER_SHARE;
     }
 
-    private void count() {
+    private void recount() {
         long[] held = new long[booked.length];
         loop.forEachSweepable(holder -> {
             held[Area.HEAP.ordinal()] += holder.heapBytes();
@@ -292,15 +304,21 @@ public final class MemoryLedger {
         return budget.add(area, bytes);
     }
 
-    private void evict(Area area, long nowNanos) {
+    /** Returns this loop's part of the excess in an area, or a number below 1 if it owes nothing. */
+    private long bytesToFree(Area area) {
         long excess = budget.used(area) - budget.limit(area);
         long own = booked[area.ordinal()];
         long owed = Math.min(excess, own - budget.share(area));
         if (excess > budget.limit(area) / OVERDRAFT_PART) {
             // Total usage is far over the limit, perhaps because another event loop is too busy to free its memory.
             // Free some memory here, even if this loop is within budget.
-            owed = Math.max(owed, Math.min(step(area), own - 4 * step(area)));
+            owed = Math.max(owed, Math.min(step(area), own - EXEMPT_STEPS * step(area)));
         }
+        return owed;
+    }
+
+    private void evict(Area area, long nowNanos) {
+        long owed = bytesToFree(area);
         if (owed <= 0) {
             return;
         }
@@ -310,7 +328,7 @@ public final class MemoryLedger {
                 loop.runGuarded(victim, holder -> evict(holder, area, nowNanos));
             }
         }
-        count();
+        recount();
     }
 
     private void evict(Sweepable holder, Area area, long nowNanos) {

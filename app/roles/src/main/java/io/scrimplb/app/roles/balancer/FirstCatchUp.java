@@ -51,7 +51,11 @@ final class FirstCatchUp implements Feature {
     private final Peers peers;
     private final Worker worker = Worker.named("first-catch-up");
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
+
+    /** Whether the routes are still closed. */
     private volatile boolean waiting;
+
+    /** Whether the wait has become long enough to be reported. */
     private volatile boolean overdue;
 
     /** @param registry used directly only by {@link #open}, which runs before the control thread starts */
@@ -66,7 +70,9 @@ final class FirstCatchUp implements Feature {
     @Override
     public void open(FeatureContext context) throws StartException {
         Path marker = directory.path().resolve(MARKER);
-        if (identity.wasInvited() && Files.notExists(marker.resolveSibling(Roster.FILE))) {
+        // Every load balancer that has run in this cluster has saved a roster.
+        boolean neverJoined = Files.notExists(marker.resolveSibling(Roster.FILE));
+        if (identity.wasInvited() && neverJoined) {
             try {
                 directory.write(MARKER, "");
             } catch (IOException e) {
@@ -92,14 +98,21 @@ final class FirstCatchUp implements Feature {
         var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
                 .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
                     if (caughtUp) {
-                        var unusedToo = context.hasSavedStateOf(peer)
-                                .thenAccept(saved -> worker.execute(() -> finishIf(saved)));
+                        checkSavedStateOf(peer, context);
                     }
                 }));
     }
 
-    private void finishIf(boolean saved) {
-        if (saved && waiting) {
+    private void checkSavedStateOf(String peer, FeatureContext context) {
+        var unused = context.hasSavedStateOf(peer).thenAccept(saved -> {
+            if (saved) {
+                worker.execute(this::finish);
+            }
+        });
+    }
+
+    private void finish() {
+        if (waiting) {
             polls.cancel();
             // The received documents and guards are ahead of this change in the control thread's mailbox.
             var unused = control.change(known -> known.setCaughtUp(true));

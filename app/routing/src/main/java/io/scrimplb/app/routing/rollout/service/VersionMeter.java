@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Periodically measures the traffic of each application version by adding up its endpoints' counters. Used only on the
@@ -34,6 +35,16 @@ public final class VersionMeter implements Rollouts.Traffic {
      */
     private record Reading(ApplicationVersion version, long requests, long failures) {}
 
+    /** What the registry and the proxy report during one tick, by application. */
+    private record Tick(
+            Map<String, List<ApplicationStatus>> statuses,
+            Map<String, List<EndpointCounters>> counters,
+            Map<String, List<UpstreamCondition>> conditions) {}
+
+    /** These facts can stop an endpoint although its version has not failed. */
+    private static final Set<EndpointFact> NOT_FAILURES =
+            Set.of(EndpointFact.LEAVING, EndpointFact.SUSPECTED, EndpointFact.UNCHECKED);
+
     private final TrafficCounters traffic;
     private final VersionProbes probes;
 
@@ -44,14 +55,11 @@ public final class VersionMeter implements Rollouts.Traffic {
     private final Supplier<List<ApplicationStatus>> applications;
     private final Supplier<Set<String>> held;
 
-    private Map<EndpointCounters, Reading> before = Map.of();
-    private Map<EndpointCounters, Reading> now = new HashMap<>();
+    private Map<EndpointCounters, Reading> previousReadings = Map.of();
+    private Map<EndpointCounters, Reading> readings = new HashMap<>();
 
-    /** Per-application caches for the current tick. They are filled lazily, because most ticks do not need them. */
-    private final Map<String, List<EndpointCounters>> counters = new HashMap<>();
-
-    private final Map<String, ApplicationStatus> known = new HashMap<>();
-    private final Map<String, UpstreamCondition> conditions = new HashMap<>();
+    /** Created on first use, because most ticks do not need it. */
+    private @Nullable Tick tick;
 
     /** @param held the names of the applications that are being deployed or woken up */
     public VersionMeter(ProxyEngine proxy, Supplier<List<ApplicationStatus>> applications, Supplier<Set<String>> held) {
@@ -65,9 +73,9 @@ public final class VersionMeter implements Rollouts.Traffic {
     public VersionSample take(String application, ApplicationVersion version) {
         Set<String> addresses = addresses(application, version);
         VersionSample sum = VersionSample.EMPTY;
-        for (EndpointCounters endpoint : counters.getOrDefault(application, List.of())) {
-            if (addresses.contains(endpoint.backend()) && !now.containsKey(endpoint)) {
-                sum = sum.plus(read(endpoint, version));
+        for (EndpointCounters endpoint : tick().counters().getOrDefault(application, List.of())) {
+            if (addresses.contains(endpoint.backend()) && !readings.containsKey(endpoint)) {
+                sum = sum.plus(takeSample(endpoint, version));
             }
         }
         return sum;
@@ -104,9 +112,7 @@ public final class VersionMeter implements Rollouts.Traffic {
         if (facts.contains(EndpointFact.DRAINING) || facts.contains(EndpointFact.DISABLED)) {
             return Outage.DRAINED;
         }
-        if (endpoint.stopped()
-                && !Set.of(EndpointFact.LEAVING, EndpointFact.SUSPECTED, EndpointFact.UNCHECKED)
-                        .containsAll(facts)) {
+        if (endpoint.stopped() && !NOT_FAILURES.containsAll(facts)) {
             return Outage.FAILED;
         }
         return facts.contains(EndpointFact.UNCHECKED) ? Outage.UNPROVEN : Outage.NONE;
@@ -115,7 +121,7 @@ public final class VersionMeter implements Rollouts.Traffic {
     @Override
     public long goodResponses(String application, ApplicationVersion version) {
         Set<String> addresses = addresses(application, version);
-        return counters.getOrDefault(application, List.of()).stream()
+        return tick().counters().getOrDefault(application, List.of()).stream()
                 .filter(endpoint -> addresses.contains(endpoint.backend()))
                 .mapToLong(endpoint -> endpoint.ended() - endpoint.failures())
                 .sum();
@@ -143,31 +149,35 @@ public final class VersionMeter implements Rollouts.Traffic {
 
     private Stream<UpstreamCondition.OfEndpoint> conditions(String application, ApplicationVersion version) {
         Set<String> addresses = addresses(application, version);
-        return Stream.ofNullable(conditions.get(application))
+        return tick().conditions().getOrDefault(application, List.of()).stream()
                 .flatMap(condition -> condition.endpoints().stream())
                 .filter(endpoint -> addresses.contains(endpoint.backend()));
     }
 
-    private Set<String> addresses(String application, ApplicationVersion version) {
-        if (known.isEmpty()) {
-            applications.get().forEach(status -> known.put(status.name(), status));
-            counters.putAll(traffic.endpoints().stream().collect(Collectors.groupingBy(EndpointCounters::application)));
-            traffic.conditions().forEach(condition -> conditions.put(condition.application(), condition));
+    private Tick tick() {
+        if (tick == null) {
+            tick = new Tick(
+                    applications.get().stream().collect(Collectors.groupingBy(ApplicationStatus::name)),
+                    traffic.endpoints().stream().collect(Collectors.groupingBy(EndpointCounters::application)),
+                    traffic.conditions().stream().collect(Collectors.groupingBy(UpstreamCondition::application)));
         }
-        ApplicationStatus status = known.get(application);
-        return status == null
-                ? Set.of()
-                : status.endpoints().stream()
-                        .filter(endpoint -> version.text().equals(Objects.requireNonNullElse(endpoint.version(), "")))
-                        .map(EndpointStatus::address)
-                        .collect(Collectors.toSet());
+        return tick;
     }
 
-    private VersionSample read(EndpointCounters endpoint, ApplicationVersion version) {
+    private Set<String> addresses(String application, ApplicationVersion version) {
+        return tick().statuses().getOrDefault(application, List.of()).stream()
+                .flatMap(status -> status.endpoints().stream())
+                .filter(endpoint -> version.text().equals(Objects.requireNonNullElse(endpoint.version(), "")))
+                .map(EndpointStatus::address)
+                .collect(Collectors.toSet());
+    }
+
+    private VersionSample takeSample(EndpointCounters endpoint, ApplicationVersion version) {
         Reading reading = new Reading(version, endpoint.ended(), endpoint.failures());
-        now.put(endpoint, reading);
-        Reading last = before.get(endpoint);
+        readings.put(endpoint, reading);
+        Reading last = previousReadings.get(endpoint);
         if (last == null || !last.version().equals(version)) {
+            // Starts collecting latencies, and discards those of another version.
             endpoint.takeLatencies();
             return VersionSample.EMPTY;
         }
@@ -178,14 +188,12 @@ public final class VersionMeter implements Rollouts.Traffic {
     /** Stops measuring the endpoints that were not queried during this tick. */
     @Override
     public boolean endTick() {
-        before.keySet().stream()
-                .filter(endpoint -> !now.containsKey(endpoint))
+        previousReadings.keySet().stream()
+                .filter(endpoint -> !readings.containsKey(endpoint))
                 .forEach(EndpointCounters::stopCollecting);
-        before = now;
-        now = new HashMap<>();
-        counters.clear();
-        known.clear();
-        conditions.clear();
-        return !before.isEmpty();
+        previousReadings = readings;
+        readings = new HashMap<>();
+        tick = null;
+        return !previousReadings.isEmpty();
     }
 }
