@@ -416,7 +416,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     private Optional<String> whyNotApplied() {
+        // The file's own applications take another way, as an announcement.
         return applied()
+                .thenCompose(done -> control.change(registry -> false))
                 .handle((done, failure) -> Optional.ofNullable(failure)
                         .map(cause -> "the routes, because of a bug; please report the error shown in the log"))
                 .completeOnTimeout(

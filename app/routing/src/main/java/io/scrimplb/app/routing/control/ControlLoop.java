@@ -262,8 +262,8 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
      *
      * @param change modifies the registry, and returns whether the proxy may need an update. Runs on the control thread
      *     and must not block
-     * @return a future that completes on the control thread once the proxy has been updated, possibly after retries.
-     *     The future fails if {@code change} throws, and never completes if the control thread exits first
+     * @return a future that completes on the control thread once the proxy has been updated with this change and all
+     *     earlier announcements, possibly after retries. The future fails if {@code change} throws, and never completes if the control thread exits first
      */
     @Override
     public CompletableFuture<ControlStatus> change(Predicate<Registry> change) {
@@ -271,7 +271,8 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         mailbox.post(new Mailbox.RegistryEvent(known -> {
             try {
                 boolean changed = change.test(known);
-                waiting.add(done);
+                // The change may have overtaken announcements that are being throttled, but its answer must not.
+                runAfterAnnouncements(unused -> waiting.add(done));
                 return changed;
             } catch (RuntimeException | Error e) {
                 done.completeExceptionally(e);

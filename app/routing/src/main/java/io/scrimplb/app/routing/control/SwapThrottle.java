@@ -15,7 +15,7 @@ final class SwapThrottle {
      * How much unused processing time the control thread can save up. This lets it handle a burst of changes without
      * being throttled, for example at startup.
      */
-    private static final long CREDIT_NANOS = 1_000_000_000L;
+    static final long CREDIT_NANOS = 1_000_000_000L;
     /** The longest time for which changes are delayed after the control thread has exceeded its CPU budget. */
     private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 

@@ -197,6 +197,25 @@ class ControlLoopTest {
     }
 
     @Test
+    void aChangeIsNotCompleteBeforeAnEarlierAnnouncementThatIsThrottled() throws Exception {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.change(registry -> {
+                    long end = System.nanoTime() + SwapThrottle.CREDIT_NANOS * 2;
+                    while (System.nanoTime() < end) {
+                        Thread.onSpinWait();
+                    }
+                    return false;
+                })
+                .get(1, TimeUnit.MINUTES);
+
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        loop.change(registry -> false).get(1, TimeUnit.MINUTES);
+
+        assertThat(last().routes()).hasSize(1);
+    }
+
+    @Test
     void aChangeIsCompleteWhenItIsInForceAlsoIfItChangesNothing() throws Exception {
         start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
         LeasedEndpoint blog =
