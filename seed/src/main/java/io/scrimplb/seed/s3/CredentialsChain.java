@@ -6,6 +6,9 @@ import io.scrimplb.seed.address.InstanceMetadata;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -17,6 +20,7 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.profiles.ProfileFileLocation;
 
 /**
  * Gets AWS credentials from the first configured source. Like the AWS tools, it tries the environment, the profile
@@ -72,6 +76,13 @@ final class CredentialsChain {
     /** Reads the files every time, so that an edit takes effect at once. */
     private Optional<Credentials> fromProfile() throws SeedException {
         String name = environment.get("AWS_PROFILE").orElse("default");
+        // The SDK would ignore such a file, and we would continue under another identity.
+        for (Path file :
+                List.of(ProfileFileLocation.credentialsFilePath(), ProfileFileLocation.configurationFilePath())) {
+            if (Files.exists(file) && !Files.isReadable(file)) {
+                throw new SeedException(file + " cannot be read: permission denied");
+            }
+        }
         ProfileFile files;
         try {
             files = ProfileFile.defaultProfileFile();

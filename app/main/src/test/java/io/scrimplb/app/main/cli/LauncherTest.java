@@ -55,6 +55,7 @@ class LauncherTest {
                 "echo 'http3: true' >other.yaml; sh bin/scrimp lb --config=other.yaml",
                 "echo 'memory: 1g' >other.yaml; SCRIMP_CONFIG=other.yaml sh bin/scrimp lb",
                 "SCRIMP_LIMITS_MEMORY=1g sh bin/scrimp lb",
+                "SCRIMP_LIMITS_FILE=limits.json sh bin/scrimp lb",
                 "JAVA_HOME=/other sh bin/scrimp lb",
                 "mv cache/lb-* cache/lb-16.options; sh bin/scrimp lb",
                 "truncate -s 0 cache/lb-*; sh bin/scrimp lb",

@@ -286,8 +286,6 @@ public final class AcmeService implements Feature {
         return Worker.callOnce("acme-check", () -> check.fetch(request.challenge(), request.port()));
     }
 
-    /** Stops this service, so that another load balancer takes over the certificate orders. */
-
     /**
      * Stops the service and interrupts its certificate orders. The orders can be resumed after a restart or by another
      * load balancer. Idempotent.
