@@ -57,6 +57,19 @@ class PasswordsInTwoPlacesTest {
     }
 
     @Test
+    void theLastProtectionCanOnlyBeRemovedWhereItIsDefined() throws Exception {
+        announce(ANNA);
+        put(OVERRIDE, BOB + ", 'replace': ['password']");
+
+        assertThat(put(OVERRIDE, "'replace': ['password']").body()).contains("remove password from the labels");
+        assertThat(balancer.status("anna:wrong")).isEqualTo(401);
+
+        announce("'compress': true");
+        balancer.command("add", "site", "--unset", "password");
+        assertThat(balancer.status("anna:wrong")).isEqualTo(200);
+    }
+
+    @Test
     void aSecondListThatArrivesWithTheDefinitionClosesTheSiteAndIsReported() throws Exception {
         put(OVERRIDE, BOB);
         announce(ANNA);

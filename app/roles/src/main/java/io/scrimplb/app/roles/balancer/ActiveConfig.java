@@ -353,9 +353,17 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static List<String> problemsOfChanged(
             Configuration current, Configuration candidate, RegistryStatus known) {
         SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
-        return Stream.concat(
-                        changed.problems().stream().map(Problem::toString), misfits(changed.config(), known).stream())
-                .toList();
+        List<String> problems = new ArrayList<>();
+        changed.problems().forEach(problem -> problems.add(problem.toString()));
+        problems.addAll(misfits(changed.config(), known));
+        changed.config().applications().forEach((name, application) -> {
+            if (application.settings().replacesWithNothing()) {
+                problems.add("to make " + name + " public, first remove "
+                        + String.join(" and ", application.settings().replaced())
+                        + " from the labels or the file that define it");
+            }
+        });
+        return problems;
     }
 
     /**

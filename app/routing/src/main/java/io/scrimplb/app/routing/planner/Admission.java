@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.PemException;
@@ -363,14 +364,16 @@ final class Admission {
         Application application = definition.application();
         String name = application.name();
         Branch branch = application.branch();
-        String own = policy.defaults().ownAccessHash(application) + (branch == null ? "" : branch.accessHash());
+        SettingsLayer guarded = policy.defaults().guardedSettings(application);
+        String own = guarded.accessHash() + (branch == null ? "" : branch.accessHash());
         String override = policy.defaults().overrideAccessHash(name);
         List<Guard.Protection> protections = new ArrayList<>();
         if (!own.isEmpty()) {
             protections.add(new Guard.Protection(
                     Guard.Layer.DEFINITION,
                     own,
-                    ProtectionText.summary(policy.defaults().ownFilters(application)),
+                    ProtectionText.summary(guarded.filters()),
+                    application.isContainer() && Guards.refuseByDefault(guarded.filters()),
                     definition.identity(),
                     definition.timeMillis()));
         }
@@ -384,6 +387,7 @@ final class Admission {
                             .settings()
                             .layer()
                             .filters()),
+                    false,
                     name,
                     settings.policy().shared().overrideMillis(name)));
         }

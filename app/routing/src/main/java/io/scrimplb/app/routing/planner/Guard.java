@@ -51,6 +51,7 @@ public record Guard(
      *
      * @param hash a hash of the filters
      * @param summary the filters in the operator's words; may be empty
+     * @param closesContainer whether the filters are a container's, and refuse every request by default
      * @param source the identity of the definition, or the application name of the override
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
      */
@@ -58,6 +59,7 @@ public record Guard(
             Layer layer,
             String hash,
             @JsonInclude(NON_DEFAULT) String summary,
+            @JsonInclude(NON_DEFAULT) boolean closesContainer,
             String source,
             long timeMillis) {}
 

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
@@ -128,6 +129,7 @@ final class Guards {
                         Layer.OVERRIDE,
                         protection.hash(),
                         protection.summary(),
+                        false,
                         protection.source(),
                         lineage.stampMillis())
                 : protection;
@@ -157,13 +159,15 @@ final class Guards {
     /**
      * Returns whether the candidate is the present word of a source that set the guard. Under the same name, an
      * equal time is enough, because filters can also change through a variable or an included file. A container's labels
-     * cannot change, so if it has lost all its filters, a setting such as {@code docker.constraint} has gone missing.
+     * cannot change, so if it has lost all its filters, or those that applied to every request, a setting such as {@code docker.constraint} has gone missing.
      */
     private static boolean isOwnSource(Entry entry, Candidate candidate) {
         Definition definition = candidate.definition();
-        boolean isBareContainer = candidate.application().isContainer()
-                && candidate.application().options().settings().accessHashes().isEmpty();
-        boolean mayBeEdited = entry.application.equals(candidate.name()) && !isBareContainer;
+        SettingsLayer own = candidate.application().options().settings();
+        boolean wasClosed = entry.protections.stream().anyMatch(Protection::closesContainer);
+        boolean hasLostFilters = candidate.application().isContainer()
+                && (own.accessHashes().isEmpty() || (wasClosed && !refuseByDefault(own.filters())));
+        boolean mayBeEdited = entry.application.equals(candidate.name()) && !hasLostFilters;
         return !definition.source().isAbsent()
                 && entry.protections.stream()
                         .anyMatch(protection -> protection.layer() == Layer.DEFINITION
@@ -227,9 +231,13 @@ final class Guards {
     /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
     private boolean restrictsEveryRequest(Candidate candidate) {
         List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
-        return candidate.settings().filters().stream()
+        return refuseByDefault(candidate.settings().filters().stream()
                 .filter(filter -> !defaults.contains(filter))
-                .anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
+                .toList());
+    }
+
+    static boolean refuseByDefault(List<FilterSpec> filters) {
+        return filters.stream().anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
     }
 
     /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */

@@ -181,6 +181,42 @@ class GuardsTest {
         assertThat(answer()).isEqualTo("renamed open");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"replace", "remove-filters"})
+    void renamingAContainerDoesNotBringBackTheLabelThatItsOverrideHadReplaced(String key) {
+        cluster.decide("applications", "admin", "{\"allow\": \"192.0.2.1\", \"" + key + "\": [\"allow\"]}");
+        assertThat(run("one", container("admin", URL, ALLOW, 1))).isEqualTo("admin protected");
+        run("one");
+        Application renamed = container("renamed", URL, ALLOW, 2)
+                .withOrigin(new Origin(Origin.Kind.CONTAINER, "renamed", cluster.clock.millis() + 45_000));
+
+        assertThat(run("one", renamed)).isEqualTo("503");
+    }
+
+    @Test
+    void anOverrideWithoutProtectionReplacesNothing() {
+        cluster.decide("applications", "admin", "{\"replace\": [\"allow\"]}");
+
+        assertThat(run("one", container("admin", URL, ALLOW, 1))).isEqualTo("admin protected");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{'deny': '203.0.113.0/24'}", "{'when': {'paths': '/admin/users'}, 'allow': '10.0.0.1'}"})
+    void aContainerThatLosesItsConstraintStaysClosedAlthoughItHasAPartialRule(String rule) {
+        String partial = "{'filters': [%s]}".formatted(rule).replace('\'', '"');
+        String constrained =
+                "{'filters': [{'allow': '10.0.0.0/8'}, %s]}".formatted(rule).replace('\'', '"');
+        run("one", container("admin", URL, constrained, 1));
+        assertThat(run("one", container("admin", URL, constrained.replace("/8", "/16"), 1)))
+                .isEqualTo("admin protected");
+
+        assertThat(run("one", container("admin", URL, partial, 1))).isEqualTo("503");
+
+        assertThat(followHint()).startsWith("admin");
+        assertThat(run("one", container("admin", URL, partial.replace("0.", "1."), 1)))
+                .startsWith("admin");
+    }
+
     @Test
     void aLoadBalancerThatLacksTheOverrideOpensNothing() {
         cluster.decide("applications", "admin", ALLOW);

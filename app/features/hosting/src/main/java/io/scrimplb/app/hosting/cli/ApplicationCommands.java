@@ -141,7 +141,10 @@ public record ApplicationCommands(CommandContext context) {
                 replaced.add(key);
             }
         }
-        if (!replaced.isEmpty()) {
+        replaced.removeIf(key -> !access.defined().has(key) && patch.path(key).isNull());
+        if (replaced.isEmpty()) {
+            patch.putNull("replace");
+        } else {
             replaced.forEach(patch.putArray("replace")::add);
         }
         api.patch("/api/v1/config/applications/" + encoded, patch);

@@ -120,9 +120,14 @@ public final class ApplicationDefaults {
                         .isEmpty();
     }
 
-    /** Returns a stable hash of the access filters among {@link #ownFilters}, or an empty string if there are none. */
-    public String ownAccessHash(Application application) {
-        return own(application).accessHash();
+    /**
+     * Returns the settings of a definition that its guards record. If the override protects the application, they
+     * include the filters that it displaces. After a rename, these would otherwise count as new protection.
+     */
+    public SettingsLayer guardedSettings(Application application) {
+        return overrideAccessHash(application.name()).isEmpty()
+                ? own(application)
+                : application.options().settings();
     }
 
     /** Returns a stable hash of each access filter that the configuration file sets for all applications. */

@@ -22,7 +22,8 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
 
     static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
         ObjectNode defined = keys(definition);
-        ObjectNode inForce = defined.deepCopy().remove(override.replaced());
+        List<String> replaced = override.replacesWithNothing() ? List.of() : override.replaced();
+        ObjectNode inForce = defined.deepCopy().remove(replaced);
         keys(override.layer()).forEachEntry((key, value) -> {
             if (key.equals("password") && inForce.get(key) instanceof ArrayNode users) {
                 // Two lists of users are an error, which saving them as one list corrects.
@@ -32,7 +33,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
                 inForce.set(key, value);
             }
         });
-        return new EverydayAccess(defined, inForce, override.replaced());
+        return new EverydayAccess(defined, inForce, replaced);
     }
 
     /** Returns whether a change of the definition alone might not take effect as intended. */

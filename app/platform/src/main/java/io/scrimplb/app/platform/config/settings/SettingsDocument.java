@@ -79,7 +79,18 @@ public record SettingsDocument(
     }
 
     boolean isReplaced(SettingsLayer.Filter inherited) {
-        return !replaced.isEmpty() && replaced.contains(EverydayAccess.keyOf(inherited));
+        return !replaced.isEmpty() && !replacesWithNothing() && replaced.contains(EverydayAccess.keyOf(inherited));
+    }
+
+    /**
+     * Returns whether {@link #replaced} is void, because this document has no protection of its own. It would otherwise
+     * also cancel a password that the application gets later.
+     */
+    public boolean replacesWithNothing() {
+        return !replaced.isEmpty()
+                && layer.withFilters(filter -> !EverydayAccess.keyOf(filter).isEmpty())
+                        .entries()
+                        .isEmpty();
     }
 
     /** Returns {@code lower} without the filters that this document removes. */

@@ -222,7 +222,9 @@ final class ApplicationDefaultsTest {
     }
 
     private static String accessHash(String filters) {
-        return ApplicationDefaults.BUILT_IN.ownAccessHash(shop("{\"filters\": " + filters.replace('\'', '"') + "}"));
+        return ApplicationDefaults.BUILT_IN
+                .guardedSettings(shop("{\"filters\": " + filters.replace('\'', '"') + "}"))
+                .accessHash();
     }
 
     @Test
@@ -241,7 +243,8 @@ final class ApplicationDefaultsTest {
 
         assertThat(accessHash("[{'deny': '10.0.0.7', 'compress': true}, {'allow': ['10.0.0.0/8', '::1']}]"))
                 .isNotEmpty()
-                .isEqualTo(ApplicationDefaults.BUILT_IN.ownAccessHash(labelled));
+                .isEqualTo(
+                        ApplicationDefaults.BUILT_IN.guardedSettings(labelled).accessHash());
     }
 
     @Test
