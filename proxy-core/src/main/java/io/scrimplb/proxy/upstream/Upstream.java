@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param balancer the compiled balancing policy
  * @param tls null for cleartext, or if TLS could not be set up
  * @param filters null if there are no filters
- * @param commonCheck the health check of the spec, if it is valid. Use this instead of the check in {@link #health},
+ * @param commonCheck the health check of the spec, if it is valid. Use this instead of the check in {@link #endpointPolicy},
  *     which has not been validated
  * @param checks the health check of each endpoint that has one
  * @param levelsBelow the number of load balancers on the longest path to the application, or 0 if no endpoint is a

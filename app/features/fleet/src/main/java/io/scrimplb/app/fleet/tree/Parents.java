@@ -139,8 +139,6 @@ public final class Parents implements Feature {
 
     /**
      * A snapshot of what this load balancer serves, from which the announcement to its parents is built.
-     *
-     * @param known the number of registered applications, including those that are not being served
      */
     private record Served(
             List<ExportedUpstream> applications, Map<ParentPorts.Key, Integer> ports, List<Application> closed) {}

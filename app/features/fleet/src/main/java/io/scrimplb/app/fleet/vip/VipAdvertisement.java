@@ -6,7 +6,7 @@ import io.scrimplb.app.platform.peers.Codec;
 
 /**
  * A VRRP-style status message, exchanged four times a second between load balancers that share a virtual IP. Do not
- * rename the fields, because {@link HandoverFile} stores the same JSON.
+ * rename the fields, because the handover file stores the same JSON.
  *
  * @param address the first virtual IP. It identifies the group
  * @param fit whether the sender can serve clients
