@@ -70,6 +70,21 @@ class PasswordsInTwoPlacesTest {
     }
 
     @Test
+    void aChangedPasswordThatIsNotInForceIsReportedAndUnsetReturnsToIt() throws Exception {
+        announce(ANNA);
+        put(OVERRIDE, "'password': ['anna:%1$s', 'bob:%1$s'], 'replace': ['password']".formatted(HASH));
+        assertThat(get("status")).doesNotContain("access-overridden");
+
+        announce(ANNA.replace("anna", "carl"));
+        assertThat(get("status")).contains("access-overridden", "scrimp add site --unset password");
+
+        assertThat(balancer.command("add", "site", "--unset", "password")).contains("applies again");
+        assertThat(balancer.status("carl:secret")).isEqualTo(200);
+        assertThat(balancer.status("anna:secret")).isEqualTo(401);
+        assertThat(get("status")).doesNotContain("access-overridden");
+    }
+
+    @Test
     void aSecondListThatArrivesWithTheDefinitionClosesTheSiteAndIsReported() throws Exception {
         put(OVERRIDE, BOB);
         announce(ANNA);

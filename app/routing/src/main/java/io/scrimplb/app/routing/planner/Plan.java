@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -64,6 +66,13 @@ public final class Plan {
         List<UpstreamSpec> specs = new ArrayList<>();
         for (MergedApplication application : applications.values()) {
             if (!routes.routesOf(application.name()).isEmpty()) {
+                for (String key : settings.policy()
+                        .claims()
+                        .defaults()
+                        .ignoredAccessKeys(application.first().application())) {
+                    findings.add(
+                            application, RegistryProblem.ACCESS_OVERRIDDEN.about(application.name(), arg("key", key)));
+                }
                 var logins = new AuthBinding(
                         settings.policy().forwarding().logins(),
                         application,

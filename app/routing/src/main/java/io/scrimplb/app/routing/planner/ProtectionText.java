@@ -62,7 +62,7 @@ final class ProtectionText {
     private static String place(Protection protection) {
         String[] identity = protection.source().split(" ", 3);
         if (protection.layer() == Guard.Layer.OVERRIDE || identity.length < 3) {
-            return "the console";
+            return "the console or 'scrimp add'";
         }
         String id = UntrustedText.printable(identity[2]);
         return switch (Origin.Kind.valueOf(identity[1])) {

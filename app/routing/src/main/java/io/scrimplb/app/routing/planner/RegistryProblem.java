@@ -148,6 +148,11 @@ public enum RegistryProblem implements ProblemCode {
                     + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
     FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
+    ACCESS_OVERRIDDEN(warning(
+            Subject.APPLICATION,
+            "A setting of {name} is not applied",
+            "Its labels or its file set {key}, but the value from the console or 'scrimp add' is in force.",
+            "Remove it there, or run 'scrimp add {name} --unset {key}' to return to it.")),
     RESOURCES_UNKNOWN(warning(
             Subject.APPLICATION,
             "{name} is not balanced by drf",

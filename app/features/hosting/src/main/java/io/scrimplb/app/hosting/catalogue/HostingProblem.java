@@ -146,7 +146,7 @@ public enum HostingProblem implements ProblemCode {
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: {reason}.",
-            "Correct the labels and recreate the container.")),
+            "Follow that advice. After changing a label, recreate the container.")),
     CONTAINER_MIDDLEWARE_UNMAPPED(error(
             "docker",
             "A container on {machine} was refused",

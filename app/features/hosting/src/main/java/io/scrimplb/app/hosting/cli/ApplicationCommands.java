@@ -137,11 +137,13 @@ public record ApplicationCommands(CommandContext context) {
             if (!EverydayAccess.KEYS.contains(key)) {
                 throw new CommandFailure(name + " was not changed: change " + key + " with a command of its own");
             }
-            if (access.defined().has(key)) {
+            if (patch.path(key).isNull() && replaced.contains(key)) {
+                // Unsetting a replacement returns to the definition's own value.
+                replaced.remove(key);
+            } else if (access.defined().has(key)) {
                 replaced.add(key);
             }
         }
-        replaced.removeIf(key -> !access.defined().has(key) && patch.path(key).isNull());
         if (replaced.isEmpty()) {
             patch.putNull("replace");
         } else {
@@ -150,8 +152,12 @@ public record ApplicationCommands(CommandContext context) {
         api.patch("/api/v1/config/applications/" + encoded, patch);
         context.out().println(name + " is changed in the shared configuration");
         printNotes(options.resultingLists(keys));
-        printNotes(replaced.stream()
-                .map(key -> key + " in the labels or the file of " + name + " no longer applies")
+        printNotes(EverydayAccess.KEYS.stream()
+                .filter(key -> access.defined().has(key) && patch.has(key))
+                .map(key -> key + " in the labels or the file of " + name
+                        + (replaced.contains(key)
+                                ? " no longer applies; --unset " + key + " returns to it"
+                                : " applies again"))
                 .toList());
         return true;
     }

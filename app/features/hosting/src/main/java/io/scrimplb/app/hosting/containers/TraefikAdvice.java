@@ -79,8 +79,9 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
             case "headers" -> template(name, "'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
             case "redirectregex", "redirectscheme" ->
                 davRedirect(name, options)
-                        .orElseGet(() -> template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
-                                + " If it only redirects to HTTPS, write [].");
+                        .orElseGet(
+                                () -> template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
+                                        + " If it only redirects to HTTPS, write []. To redirect a whole domain, such as www, write [], take it out of the rule, and run 'scrimp add www=DOMAIN --redirect URL'.");
             case "replacepath", "replacepathregex" ->
                 davRedirect(name, options)
                         .orElseGet(() ->
@@ -118,7 +119,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
     static String constraint(String label) {
         boolean doubtful = PRIVATE_LABEL.matcher(label).find();
         return UntrustedText.printable(
-                "if a label marks your public containers, add this to the configuration and restart: "
+                "if a label marks your public containers, give it to all of them, also to those with scrimp labels. Then add this to the configuration and restart: "
                         + json("'docker': {'constraint': {'label': %s, 'filters': [{'allow': ['private']}]}}")
                                 .formatted(TextNode.valueOf(doubtful ? "NAME=VALUE" : label))
                         + (doubtful ? ", with that label in place of NAME=VALUE" : ""));

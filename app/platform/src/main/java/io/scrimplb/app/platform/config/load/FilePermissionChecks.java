@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.load;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
@@ -94,8 +95,9 @@ final class FilePermissionChecks {
 
     private void checkReadable(Path file, String why) {
         if (everybodyMay(PosixFilePermission.OTHERS_READ, file) && !isMountedSecret(file)) {
+            String keepAccess = Installation.CURRENT == Installation.IMAGE ? "sudo chgrp 10001 and " : "";
             warnings.add(UntrustedText.printable(file + ": every user of this machine can read this file, and " + why
-                    + "; run chmod o-r on the file"));
+                    + "; run " + keepAccess + "chmod o-r on the file"));
         }
     }
 

@@ -112,6 +112,13 @@ public final class ApplicationDefaults {
         return EverydayAccess.of(override.withoutRemoved(application.options().settings()), override);
     }
 
+    /** See {@link EverydayAccess#ignoredKeys}. */
+    public List<String> ignoredAccessKeys(Application application) {
+        return override(application.name()).replaced().isEmpty()
+                ? List.of()
+                : everydayAccess(application).ignoredKeys();
+    }
+
     /** Returns whether two password checks would apply to one request for an application. */
     public boolean hasPasswordConflict(Application application) {
         List<String> hosts = application.domains().isEmpty() ? List.of("*") : application.domains();

@@ -42,6 +42,17 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
         return !replaced.isEmpty() || !inForce.path("password").equals(defined.path("password"));
     }
 
+    /** Returns the replaced keys for which the definition has a value that is not in force, such as a changed password. */
+    public List<String> ignoredKeys() {
+        return replaced.stream()
+                .filter(key -> defined.has(key) && !values(inForce.path(key)).containsAll(values(defined.path(key))))
+                .toList();
+    }
+
+    private static List<JsonNode> values(JsonNode value) {
+        return value.isArray() ? value.valueStream().toList() : List.of(value);
+    }
+
     private static String user(JsonNode line) {
         return line.asText().split(":", 2)[0];
     }
