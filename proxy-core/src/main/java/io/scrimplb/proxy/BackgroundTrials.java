@@ -90,7 +90,6 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     void start() {
-
         trials.onCase(() -> plan(SCAN_MILLIS / 2));
     }
 

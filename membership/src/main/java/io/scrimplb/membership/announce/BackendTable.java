@@ -75,7 +75,6 @@ public final class BackendTable {
         backends.keySet().retainAll(present);
 
         for (Member member : members) {
-
             Backend backend = backends.get(member.id());
             if (backend == null) {
                 backends.put(member.id(), new Backend(member, now + FIRST_MILLIS));

@@ -232,7 +232,6 @@ public final class JGroupsMembership implements Membership {
 
     @Override
     public void announce(MemberDocument announcement) {
-
         dispatcher.announce(announcement);
     }
 
@@ -254,7 +253,6 @@ public final class JGroupsMembership implements Membership {
 
     @Override
     public void reportCondition(BackendCondition condition) {
-
         dispatcher.reportCondition(condition);
     }
 

@@ -84,7 +84,6 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
      *     events} is notified
      */
     MembershipDispatcher(Member self, MembershipEvents events, Consumer<ClusterView> whenViewChanged) {
-
         this.self = self;
         this.events = events;
         this.whenViewChanged = whenViewChanged;

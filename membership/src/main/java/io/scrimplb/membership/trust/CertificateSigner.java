@@ -37,7 +37,6 @@ record CertificateSigner(X500Principal name, PrivateKey key) {
     }
 
     X509Certificate issue(PublicKey subject, Optional<GrantExtension> extension) {
-
         X500Principal subjectName = CertificateWriter.name(ClusterAuthority.shortFingerprint(subject));
         CertificateWriter writer = CertificateWriter.forCluster(name, subjectName, subject);
         extension.ifPresent(

@@ -23,7 +23,6 @@ public record Subrequest(
         boolean mayPassProxy,
         Duration timeout,
         int maxBodyBytes) {
-
     public Subrequest {
         headers = List.copyOf(headers);
     }

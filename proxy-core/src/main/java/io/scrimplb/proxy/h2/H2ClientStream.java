@@ -46,7 +46,6 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     /** Validates the request head and starts an exchange for it. */
     void request(FieldSection fields, boolean endsStream) throws Http2Exception {
-
         input.recordHead(fields.length, endsStream);
         grpc = !endsStream && Grpc.isCall(fields);
         if (fields.overflown()) {

@@ -158,7 +158,6 @@ final class H3ClientConnection extends SweepableHandler
     /** @param proved called when the handshake ends, whether or not it succeeded */
     H3ClientConnection(
             Http3Port port, H2Resources resources, QuicChannel channel, ProvedAddresses addresses, Runnable proved) {
-
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();
@@ -410,7 +409,6 @@ final class H3ClientConnection extends SweepableHandler
 
     /** Returns whether the client seems to have received the last responses, or has had enough time to do so. */
     private boolean hasLingered(long nowNanos) {
-
         return progress.mayClose(idleSinceNanos, nowNanos) || idleNanos() > LingeringClose.SENDING_NANOS;
     }
 

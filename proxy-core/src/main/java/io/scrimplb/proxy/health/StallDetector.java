@@ -63,7 +63,6 @@ public final class StallDetector {
      *     #endWatch} returns true
      */
     public boolean waiting(long waitedNanos, long usualNanos, long nowNanos) {
-
         if (!isStalled()
                 && !isTrusted(nowNanos)
                 && waitedNanos >= Math.max(MIN_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {

@@ -37,7 +37,6 @@ public final class EncodedHead {
             text.append("\r\nContent-Length: ").append(contentLength);
         }
         this.status = status;
-
         this.contentLength = contentLength;
         this.bytes = text.append(errorLine).append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }

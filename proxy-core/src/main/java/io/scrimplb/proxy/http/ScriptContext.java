@@ -11,7 +11,6 @@ package io.scrimplb.proxy.http;
  */
 public record ScriptContext(
         String protocol, String clientPort, String serverAddress, boolean bodyLimited, User user, Mount mount) {
-
     /**
      * The request header that carries this context. A load balancer accepts it only from a parent load balancer, so
      * that clients cannot forge it; see {@link IdentityHeaders}.

@@ -10,7 +10,6 @@ import java.util.stream.Stream;
  */
 public record EndpointTimeouts(
         Optional<Duration> connect, Optional<Duration> firstByte, Optional<Duration> tunnelIdle) {
-
     public static final EndpointTimeouts NONE =
             new EndpointTimeouts(Optional.empty(), Optional.empty(), Optional.empty());
 

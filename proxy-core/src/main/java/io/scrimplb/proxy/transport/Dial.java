@@ -22,7 +22,6 @@ public record Dial(
         byte @Nullable [] header,
         @Nullable LocalEndpoint local,
         long client) {
-
     public Dial(InetSocketAddress endpoint, Duration timeout, byte @Nullable [] header, @Nullable LocalEndpoint local) {
         this(endpoint, timeout, header, local, 0);
     }

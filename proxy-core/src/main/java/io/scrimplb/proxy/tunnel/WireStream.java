@@ -179,7 +179,6 @@ final class WireStream {
     /** Records that received bytes have been consumed on behalf of a client, and lets the peer send more. */
     void read(int bytes, long client) {
         if (window != null) {
-
             window.setClient(client);
             window.consumed(bytes, closed || inputEnded ? 0 : Long.MAX_VALUE);
             grantCredit(window);

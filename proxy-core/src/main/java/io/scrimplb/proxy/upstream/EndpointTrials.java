@@ -68,14 +68,12 @@ public final class EndpointTrials {
      * @param client the client's address
      */
     void responded(@Nullable Upstream upstream, Endpoint endpoint, int status, InetAddress client, long nowNanos) {
-
         EndpointHealth health = endpoint.state().health();
         if (health.stall().isStalled()) {
             health.stall().answered();
         }
         health.ejection().answered(nowNanos);
         if (status >= SERVER_ERROR && upstream != null && hasOthers(upstream)) {
-
             if (status == UNAVAILABLE) {
                 // A 503 may mean that the application has restarted since its last health check and is not ready yet,
                 // so check it now.

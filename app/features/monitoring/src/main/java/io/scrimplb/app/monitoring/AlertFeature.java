@@ -49,7 +49,6 @@ public final class AlertFeature implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-
         context.onReload(this::update);
         context.addProblems(() -> {
             // Avoid Alerts::problems here. A method reference would load the Alerts class even when alerts are not

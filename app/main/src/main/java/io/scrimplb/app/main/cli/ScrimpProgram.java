@@ -179,7 +179,6 @@ final class ScrimpProgram {
 
     /** Formats the command list for {@code --help}. */
     private static String commandList(CommandLine.Help help) {
-
         StringBuilder list = new StringBuilder();
         for (Map.Entry<String, List<String>> group : GROUPS) {
             list.append(group.getKey()).append(":\n");

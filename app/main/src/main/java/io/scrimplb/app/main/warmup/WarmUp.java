@@ -274,7 +274,6 @@ public final class WarmUp implements AutoCloseable {
     }
 
     private LoadedConfig loadBalancer(ObjectNode config, int port) throws IOException, ConfigException {
-
         config.put("state-dir", directory.resolve("state").toString());
         config.putArray("static-backends")
                 .addObject()

@@ -26,7 +26,6 @@ public record Branch(
         State state,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash) {
-
     /** The health of endpoints, from best to worst. */
     public enum State {
         FIT,

@@ -36,7 +36,6 @@ public record Problem(
         String endpoint,
         String reporter,
         ValueOrigin origin) {
-
     /** The condition of an application that cannot serve any requests. */
     public static final String DOWN = "down";
 

@@ -210,7 +210,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void send(HttpRequest asked, Reply reply) {
-
         boolean keepAlive = !ending && HttpUtil.isKeepAlive(asked);
         HttpResponse response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status()));

@@ -25,7 +25,6 @@ public record CertificateStatus(
         @Nullable Instant notAfter,
         @Nullable Problem sourceProblem,
         @Nullable Problem expiry) {
-
     public CertificateStatus {
         hosts = List.copyOf(hosts);
     }

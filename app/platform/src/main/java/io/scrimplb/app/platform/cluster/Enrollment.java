@@ -73,7 +73,6 @@ public record Enrollment(
             Optional<byte[]> certificate,
             List<ClusterSecret> secrets,
             Set<String> revoked) {
-
         public byte[] toBytes() {
             return Json.bytes(new AnswerJson(
                     cluster,

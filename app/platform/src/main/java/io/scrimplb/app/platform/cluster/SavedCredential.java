@@ -49,7 +49,6 @@ record SavedCredential(
         Optional<MachineKey> key,
         List<Seed> addresses,
         Optional<Seed> local) {
-
     static final String GENERATED = "own";
 
     private static final String ENDING = ".json";

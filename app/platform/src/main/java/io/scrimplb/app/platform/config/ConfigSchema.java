@@ -35,7 +35,6 @@ public final class ConfigSchema {
 
     /** Returns the parsed values of the configuration sections at {@code place}. Absent sections are skipped. */
     Map<ConfigSection, Values> presentSections(Place place, Values root) {
-
         Map<ConfigSection, Values> present = new LinkedHashMap<>();
         for (ConfigSection section : sections) {
             if (section.place() == place) {

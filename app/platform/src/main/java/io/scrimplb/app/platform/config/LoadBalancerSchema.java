@@ -198,7 +198,6 @@ public final class LoadBalancerSchema {
     }
 
     static LoadBalancerConfig toConfig(Values values, List<Record> sections) {
-
         List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),

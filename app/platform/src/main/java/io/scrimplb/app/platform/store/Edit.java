@@ -13,7 +13,6 @@ import java.util.Optional;
  */
 public record Edit(
         DocumentKey key, Optional<String> content, Optional<String> expected, String author, String comment) {
-
     /** The value of {@code expected} that requires the document not to exist. */
     public static final String NO_DOCUMENT = "none";
 

@@ -31,7 +31,6 @@ public record Revision(
         String author,
         Instant time,
         String comment) {
-
     /**
      *  The most recent revision sorts last and wins. Ties are broken by
      * number and ID, so that all load balancers agree.

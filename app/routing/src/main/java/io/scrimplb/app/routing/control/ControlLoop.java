@@ -204,7 +204,6 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#registerSelf}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
-
         if (started.get()) {
             // Queue our announcement behind those already received from backends. When an application moves from here
             // to a backend, we must add the new endpoint before removing ours.

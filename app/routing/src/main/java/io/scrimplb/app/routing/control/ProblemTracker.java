@@ -81,7 +81,6 @@ final class ProblemTracker {
 
     /** Returns all current problems, and logs the problems that have appeared or cleared. */
     List<Problem> settle(List<Problem> fromRegistry, Instant now) {
-
         Problems.Change change = lasting.set(
                 Stream.concat(fromRegistry.stream(), fromProxy.stream()).toList());
         for (Problem problem : change.begun()) {

@@ -295,7 +295,6 @@ public final class LeaseService implements Feature {
     /** Rejects further announcements. Waits up to 2 s. */
     @Override
     public void close() {
-
         worker.close(Duration.ofSeconds(2));
         table.close();
     }

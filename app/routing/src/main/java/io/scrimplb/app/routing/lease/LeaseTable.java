@@ -165,7 +165,6 @@ public final class LeaseTable {
                 Active before = active.put(
                         lease.id(), new Active(lease, codec.encode(lease).length()));
                 if (before == null || !before.lease().endpoint().equals(lease.endpoint())) {
-
                     changes.leased(lease);
                 }
             }

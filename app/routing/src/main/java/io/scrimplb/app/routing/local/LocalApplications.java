@@ -57,7 +57,6 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     public LocalApplications(
             Optional<Admission> admission, Optional<Path> state, DirectoryServers.Provider directories) {
         this.admission = admission;
-
         this.state = state;
         this.directories = directories;
     }

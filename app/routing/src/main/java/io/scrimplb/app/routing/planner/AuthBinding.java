@@ -110,7 +110,6 @@ record AuthBinding(List<LoginConfig> logins, MergedApplication application, Set<
 
     private UpstreamSpec guarded(UpstreamSpec upstream) {
         if (upstream.connection().protocol() == EndpointProtocol.RAW) {
-
             if (AuthSpec.protects(upstream.filters(), hosts)) {
                 findings.add(application, RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
             }

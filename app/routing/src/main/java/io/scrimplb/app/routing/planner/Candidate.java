@@ -29,7 +29,6 @@ record Candidate(
         List<InetSocketAddress> addresses,
         List<InetSocketAddress> endpoints,
         List<Guard.Protection> protections) {
-
     /** The one order that decides every conflict. The keys after the source only make it total. */
     static final Comparator<Candidate> ORDER = Comparator.comparing(
                     (Candidate candidate) -> candidate.source().isLimited())

@@ -41,7 +41,6 @@ public record EndpointAddressRules(
         Set<InetSocketAddress> forbidden,
         Set<InetAddress> otherLoadBalancers,
         Set<Integer> ownPorts) {
-
     /**
      * Cloud metadata services that are not at a link-local address: AWS (IPv6), Google Cloud (IPv6), Azure, Alibaba
      * Cloud and Oracle Cloud. These services hand out credentials.
@@ -109,7 +108,6 @@ public record EndpointAddressRules(
      */
     record Verdict(
             @Nullable InetSocketAddress address, @Nullable Problem refusal) {
-
         static Verdict refused(Problem why) {
             return new Verdict(null, why);
         }

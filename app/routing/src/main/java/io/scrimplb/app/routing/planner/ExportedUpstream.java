@@ -32,7 +32,6 @@ public record ExportedUpstream(
         Origin origin,
         String accessHash,
         List<Version> versions) {
-
     public String name() {
         return upstream.name();
     }

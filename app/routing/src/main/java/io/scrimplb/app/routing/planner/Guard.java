@@ -28,7 +28,6 @@ public record Guard(
         boolean sharesServer,
         boolean removed,
         long stampMillis) {
-
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;
 

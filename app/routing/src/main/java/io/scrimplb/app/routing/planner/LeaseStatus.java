@@ -16,7 +16,6 @@ import java.util.Set;
  */
 public record LeaseStatus(
         String id, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
-
     public LeaseStatus {
         problems = List.copyOf(problems);
     }

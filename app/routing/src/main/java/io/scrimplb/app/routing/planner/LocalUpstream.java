@@ -44,7 +44,6 @@ public final class LocalUpstream {
      * @return the upstream, or empty if the application's CA certificates cannot be parsed
      */
     public static Optional<UpstreamSpec> of(Application application, InetSocketAddress address) {
-
         ApplicationSettings settings =
                 ApplicationDefaults.BUILT_IN.of(application).orElseThrow();
         Optional<String> domain = Upstreams.exactDomain(application.domains());

@@ -32,7 +32,6 @@ public record Source(
         TunnelMode tunnel,
         Presence presence,
         @Nullable Instant forgottenAt) {
-
     /** The rights and the address of this load balancer's own applications. */
     public static final MemberFacts OWN = new MemberFacts(Claims.UNLIMITED, IpLiteral.parse("127.0.0.1"));
 

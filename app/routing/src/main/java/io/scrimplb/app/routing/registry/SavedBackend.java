@@ -19,7 +19,6 @@ public record SavedBackend(
         Announcement announcement,
         MemberFacts facts,
         @Nullable Instant lastSeen) {
-
     /**
      * Returns a copy for another load balancer. A loopback address is removed, because the recipient would take the
      * backend for a local one and let it publish the recipient's loopback ports.

@@ -62,7 +62,6 @@ public record OfferedVersion(
      * Combines two entries for the same version by adding up their endpoints.
      */
     private OfferedVersion join(OfferedVersion other) {
-
         return new OfferedVersion(
                 version,
                 endpoints + other.endpoints,

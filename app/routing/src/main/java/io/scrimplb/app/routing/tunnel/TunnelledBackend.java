@@ -182,7 +182,6 @@ final class TunnelledBackend {
                 : IpLiteral.parse(advertised).orElse(null);
         InetAddress seen = facts.address().orElse(null);
         if (announcement.tunnel() != TunnelMode.AUTO || own == null || seen == null) {
-
             return Optional.empty();
         }
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {

@@ -89,7 +89,6 @@ public final class PasswordChecks implements AutoCloseable {
             String hash,
             boolean userExists,
             Fingerprint fingerprint) {
-
         long network() {
             return ClientAddresses.clientKey(client);
         }

@@ -142,7 +142,6 @@ public final class AcmeSchema implements ConfigSection {
 
     @Override
     public void check(Values acme, Values root, ProblemList problems) {
-
         if (isOn(acme)) {
             TlsSchema.checkPortsForOrdering(root, problems);
             TlsSchema.checkAccount(acme, problems);

@@ -29,7 +29,6 @@ final class RootTable {
     private final SealedTable<Root> shared;
 
     RootTable(Peers peers, Roster roster, SavedState file, Worker worker, Predicate<Member> isTrusted) {
-
         this.storage =
                 new MapStorage<>(DEFINITION, BinaryOperator.maxBy(Comparator.comparing(Root::state)), file, MAX_ROOTS);
         storage.limitOnly(root -> root.state() != Root.State.RETIRED);

@@ -187,7 +187,6 @@ public final class AcmeService implements Feature {
      * @param problems the errors that the proxy reported when it applied {@code spec}
      */
     public static List<ChallengeSpec> answered(ProxySpec spec, List<SpecProblem> problems) {
-
         return spec.tls().challenges().stream()
                 .filter(challenge -> problems.stream().noneMatch(problem -> concerns(problem, challenge)))
                 .toList();

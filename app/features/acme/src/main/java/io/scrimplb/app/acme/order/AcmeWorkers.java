@@ -67,7 +67,6 @@ final class AcmeWorkers {
      * @throws InterruptedException if interrupted, or if called after {@link #close}
      */
     <T> T call(Callable<T> task) throws InterruptedException {
-
         try {
             return events.submit(task).get(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {

@@ -126,7 +126,6 @@ final class CertificateStore {
                 ? certificates.size() < most || makeRoom(candidate, wanted)
                 : IssuedCertificate.BETTER.compare(candidate, present) > 0;
         if (!better) {
-
             return false;
         }
 

@@ -168,7 +168,6 @@ final class OrderLedger {
             @JsonUnwrapped AllHosts all,
             List<Instant> orders,
             @JsonProperty("names") @Json.SkipInvalid Map<String, HostRecord> hosts) {
-
         /**
          * Parses order history from a file or a peer, skipping invalid host names and records. Its size is not checked
          * here; {@link OrderLedger#merge} limits it.

@@ -23,7 +23,6 @@ public record ParentsConfig(
         PortRange ports,
         List<AddressRange> sourceAddresses,
         Optional<TunnelMode> configuredTunnel) {
-
     public ParentsConfig {
         sourceAddresses = List.copyOf(sourceAddresses);
     }

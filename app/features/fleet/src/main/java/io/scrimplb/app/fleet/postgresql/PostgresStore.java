@@ -164,7 +164,6 @@ public final class PostgresStore implements ConfigStore {
 
     @Override
     public void start() {
-
         // The pause detector takes a long gap in activity to mean that the process was suspended. Waiting for the
         // database during startup can cause such a gap, so reset the detector.
         pauses.markCaughtUp(Long.MAX_VALUE);

@@ -131,7 +131,6 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         List<Problem> problems = new ArrayList<>();
         Map<String, String> programs = sharedPrograms(served);
         for (ExportedUpstream application : served) {
-
             List<String> path = path(application, self);
             Optional<Routes> routes = routes(application, problems);
             ApplicationOptions.Content content = content(application, programs.get(application.name()));
@@ -306,7 +305,6 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
      * cannot be announced together. In such cases, only the largest group of compatible routes is kept.
      */
     private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
-
         if (application.protocol().takesWholePort()) {
             return Optional.of(new Routes(List.of(), List.of("/")));
         }

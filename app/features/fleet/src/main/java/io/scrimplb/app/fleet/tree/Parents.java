@@ -287,7 +287,6 @@ public final class Parents implements Feature {
         List<Application> all = new ArrayList<>(next.applications());
         all.addAll(BranchAnnouncement.closed(self, now.closed()));
         if (announced == null || !all.equals(current.applications())) {
-
             current = new Announcement(current.revision() + 1, address, all, false, config.tunnel());
             parents.announce(AnnouncementCodec.encode(current));
         }

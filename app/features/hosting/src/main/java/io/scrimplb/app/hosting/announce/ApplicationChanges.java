@@ -452,7 +452,6 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** Asks a load balancer whether clients can use an application. The notes say what is wrong or was not verified. */
     public synchronized Placement examine(String name) throws RefusedException {
-
         List<String> faults =
                 announcer.unusableTargets(name).stream().map(Problem::details).toList();
         Placement answer = ask(new Inquiry(++lastNumber, Inquiry.Question.CHECKING, name, ""));

@@ -111,7 +111,6 @@ final class AddOptions {
      * @throws CommandFailure if an option is malformed, or does not fit the application
      */
     KeyChanges apply(ApplicationFlag flag, JsonNode present) throws IOException {
-
         KeyChanges keys = new KeyChanges(present);
         for (String key : unset.get()) {
             if (!keys.unset(key)) {

@@ -17,7 +17,6 @@ public record DeployStatus(
         String detail,
         List<String> lines,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> warnings) {
-
     public enum State {
         WORKING,
         /** The load balancers are queueing new requests instead of forwarding them, so the restart command may run. */

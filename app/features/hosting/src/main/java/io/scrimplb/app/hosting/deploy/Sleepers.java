@@ -47,7 +47,6 @@ final class Sleepers {
         definitions.forEach((name, defined) -> {
             SleepConfig sleep = Overlay.sleepOf(defined).orElse(null);
             if (sleep != null) {
-
                 host.service(name, sleep).ifPresent(service -> {
                     String key = service.name();
                     byApplication.put(

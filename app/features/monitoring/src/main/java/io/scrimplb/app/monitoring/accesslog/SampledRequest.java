@@ -37,7 +37,6 @@ public record SampledRequest(
         boolean slow,
         @Nullable InetAddress client,
         Place place) {
-
     /**
      * Sequencing information for a sampled request.
      *

@@ -123,7 +123,6 @@ public final class Alerts implements AutoCloseable {
     }
 
     public void start() {
-
         worker.repeat(
                 LONGEST_INTERVAL.dividedBy(EVALUATIONS),
                 this::pause,
@@ -283,7 +282,6 @@ public final class Alerts implements AutoCloseable {
 
     @Override
     public void close() {
-
         worker.close();
     }
 }

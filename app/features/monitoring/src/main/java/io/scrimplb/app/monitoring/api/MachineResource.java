@@ -146,7 +146,6 @@ public final class MachineResource implements Feature, AnnouncementEvents {
      * balancer} to that load balancer's name.
      */
     private static Map<String, String> balancersByBackend(List<MemberStatus> members) {
-
         Map<String, String> balancers = new HashMap<>();
         for (MemberStatus member : members) {
             member.backendBeside(members).ifPresent(backend -> balancers.put(backend.handle(), member.handle()));

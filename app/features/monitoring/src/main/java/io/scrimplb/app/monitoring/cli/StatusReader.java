@@ -52,7 +52,6 @@ final class StatusReader {
 
     /** Converts the JSON returned by {@link #read}, possibly after filtering, to a {@code Status}. */
     Status status(JsonNode response) {
-
         Lists lists = ProcessApi.bind(response, Lists.class);
         return new Status(
                 header.version(),

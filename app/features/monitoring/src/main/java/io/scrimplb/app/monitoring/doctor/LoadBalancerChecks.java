@@ -53,7 +53,6 @@ public record LoadBalancerChecks(
         FleetView fleet,
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
-
     public Doctor doctor(SeedCheck seeds, FeatureContext features) {
         return new Doctor(
                 () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),

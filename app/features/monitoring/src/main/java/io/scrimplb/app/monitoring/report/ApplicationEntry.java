@@ -38,7 +38,6 @@ public record ApplicationEntry(
         @JsonInclude(Include.NON_DEFAULT) List<Version> versions,
         Optional<Integer> endpointCount,
         Map<String, Double> requestsByLoadBalancer) {
-
     /**
      * An endpoint of the application. Most fields are documented in {@link EndpointStatus}.
      *

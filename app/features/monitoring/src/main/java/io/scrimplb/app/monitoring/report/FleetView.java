@@ -140,7 +140,6 @@ public final class FleetView implements Feature {
      * local response is the empty string.
      */
     private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
-
         // Run the timeout on a separate thread, because the main worker may be busy computing a response for another
         // load balancer.
         try (Worker timers = Worker.named("fleet-ask")) {

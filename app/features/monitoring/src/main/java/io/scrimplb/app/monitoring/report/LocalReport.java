@@ -118,7 +118,6 @@ public final class LocalReport {
             Supplier<Optional<SeedStatus>> seeds,
             RequestSampler sampler) {
         this.status = status;
-
         this.traffic = traffic;
         this.reasons = reasons;
         this.seeds = seeds;

@@ -193,7 +193,6 @@ final class StatusChanges {
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {
-
         return after.problems().stream()
                 .filter(problem -> problem.subject().equals(subject))
                 .flatMap(problem -> problem.causes().stream())

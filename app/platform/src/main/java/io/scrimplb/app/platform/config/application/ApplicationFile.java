@@ -259,7 +259,6 @@ public final class ApplicationFile {
     private static String spelling(String name, JsonNode entry) {
         for (Key<?> key : ApplicationSchema.APPLICATION.keys()) {
             if (key.matches(name)) {
-
                 return entry.propertyStream()
                         .map(Map.Entry::getKey)
                         .filter(key::matches)

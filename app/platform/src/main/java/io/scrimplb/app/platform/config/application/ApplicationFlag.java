@@ -50,7 +50,6 @@ public record ApplicationFlag(
         Optional<Integer> listenPort,
         List<String> domains,
         List<String> paths) {
-
     /** Matches the targets that cannot be a route: a port with or without a host, a URL, a socket or a relative path. */
     private static final Pattern TARGET = Pattern.compile("([^/]*:)?[0-9]+([/@].*)?|([a-z0-9]+://|unix:|\\./).*");
 

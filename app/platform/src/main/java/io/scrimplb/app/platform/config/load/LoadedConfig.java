@@ -53,7 +53,6 @@ public record LoadedConfig(
      * applied, not its settings for individual applications.
      */
     public List<EffectiveValue> valuesWith(SharedConfig shared) {
-
         List<String> keys = SettingsSchema.DEFAULTS.stream().map(Key::name).toList();
         List<EffectiveValue> merged = new ArrayList<>();
         boolean replaced = false;

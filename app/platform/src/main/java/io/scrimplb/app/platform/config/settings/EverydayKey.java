@@ -25,7 +25,6 @@ public record EverydayKey(
         String pointer,
         Function<Values, ConfigNode.Mapping> toEntry,
         Function<JsonNode, Optional<String>> toText) {
-
     /**
      * The flag's line in {@code --help}. The flag is repeatable if the key is a list.
      *

@@ -25,7 +25,6 @@ record FilterKind<T>(
         boolean needsHttp,
         BiFunction<T, Condition, List<? extends FilterSpec>> builder,
         List<EverydayKey> everyday) {
-
     /** The roles, in the order in which their everyday keys apply. */
     enum Role {
         /** Decides who may use the application. */

@@ -61,7 +61,6 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
 
     /** Duplicates the descriptors within this process, like {@link HandoverState#copy}. */
     public DatagramHandover copy(StateDirectory state) throws IOException {
-
         return descriptors().isEmpty() ? this : read(describe(), DescriptorSocket.copy(descriptors(), state));
     }
 }

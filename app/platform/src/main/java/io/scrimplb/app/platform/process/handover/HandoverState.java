@@ -24,7 +24,6 @@ import java.util.Map;
  */
 public record HandoverState(
         Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys, int applications, int otherMembers) {
-
     /** The empty state, for a process that is not replacing another. */
     public static final HandoverState NONE = new HandoverState(Map.of(), List.of(), 0, 0);
 

@@ -292,7 +292,6 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     DatagramHandover dismiss(Collection<ListenAddress> served, Duration limit) throws HandoverException {
-
         boolean sent = false;
         try (DescriptorSocket receiver = DescriptorSocket.listen(directory.resolve(OWN_SOCKET))) {
             connection.send(HandoverConnection.READY, Ready.of(OWN_SOCKET, served));

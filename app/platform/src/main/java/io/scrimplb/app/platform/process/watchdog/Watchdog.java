@@ -161,7 +161,6 @@ public final class Watchdog implements AutoCloseable {
 
     /** Handles uncaught exceptions of all threads. */
     void died(Thread thread, Throwable cause) {
-
         if (cause instanceof OutOfMemoryError) {
             end(outOfMemory);
         } else {

@@ -53,7 +53,6 @@ final class CredentialTable {
     record Change(
             @JsonProperty(required = true) List<IssuedCredential> issued,
             @JsonProperty(required = true) Set<String> revoked) {
-
         static Change of(IssuedCredential credential) {
             return new Change(List.of(credential), Set.of());
         }

@@ -21,7 +21,6 @@ public record MemberListing(
         Claims claims,
         Optional<Member> present,
         boolean hasPresentSecret) {
-
     /** Returns whether the text is this member's name, with or without the id suffix shown in the status and log. */
     boolean isCalled(String text) {
         return name.equals(text)

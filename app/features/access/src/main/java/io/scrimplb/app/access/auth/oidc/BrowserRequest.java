@@ -111,7 +111,6 @@ public final class BrowserRequest {
      * provider.
      */
     public boolean navigates() {
-
         return head.methodIs("GET")
                 && head.upgradeLine == -1
                 && header("accept").contains("text/html")

@@ -53,7 +53,6 @@ final class LoadCollector {
      * @param share the members that this orchestrator is responsible for monitoring
      */
     void poll(List<Member> share, String self, Worker worker) {
-
         for (Member member : share) {
             if (member.role() == Role.BACKEND) {
                 Map<String, Double> figures =

@@ -27,7 +27,6 @@ record LoadSnapshot(
         Map<String, LoadReport> reports,
         Map<String, Map<String, Boolean>> offers,
         Map<String, Double> answers) {
-
     /** Returns the reachable load balancers as {@code name@address}, which is how the {@link Ledger} lists them. */
     Set<String> balancers() {
         return loadBalancers()

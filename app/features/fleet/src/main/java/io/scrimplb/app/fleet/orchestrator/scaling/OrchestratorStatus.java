@@ -83,7 +83,6 @@ final class OrchestratorStatus {
 
     /** Clears the status and the problems when this orchestrator stops or leaves the cluster. */
     void withdraw() {
-
         published = IDLE;
     }
 

@@ -57,7 +57,6 @@ public final class OrchestratorTopics {
     final Topic<Reports> reports;
 
     OrchestratorTopics(Peers peers) {
-
         retirements = peers.topic(RETIRE, STRINGS);
         heartbeats = peers.topic("orchestrator-beat", Codec.of(Heartbeat.class));
         reports = peers.topic("orchestrator-report", Codec.of(Reports.class));

@@ -48,7 +48,6 @@ public record Container(
         Set<Integer> exposed,
         Set<Integer> exposedUdp,
         Networking networking) {
-
     /** The combined run state and health of a container. */
     public enum State {
         /** The container is running, and is either healthy or has no health check. */
