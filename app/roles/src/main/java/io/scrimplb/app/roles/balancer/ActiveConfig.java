@@ -312,8 +312,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns the problems of the documents that differ between the two configurations, and the conflicts between
-     * passwords that they would cause.
+     * Returns the problems of the documents that differ between the two configurations, and the conflicts with
+     * the protection of definitions that they would cause.
      */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
@@ -321,16 +321,22 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             RegistryStatus known = control.status().registry();
             List<String> problems = problemsOfChanged(current, candidate, known);
             return problems.isEmpty()
-                    ? newPasswordConflicts(
-                            read(current).config(), read(candidate).config(), known)
+                    ? newAccessConflicts(read(current).config(), read(candidate).config(), known)
                     : problems;
         }
     }
 
-    private List<String> newPasswordConflicts(SharedConfig current, SharedConfig candidate, RegistryStatus known) {
+    private List<String> newAccessConflicts(SharedConfig current, SharedConfig candidate, RegistryStatus known) {
         ApplicationDefaults fromFile = loaded.config().loadBalancer().defaults();
         ApplicationDefaults before = fromFile.with(current);
         ApplicationDefaults after = fromFile.with(candidate);
+        for (var definition : known.definitions().values()) {
+            Application application = definition.application();
+            if (after.hasVoidReplacement(application) && !before.hasVoidReplacement(application)) {
+                return List.of(
+                        "to make " + application.name() + " public, remove its protection from its labels or file");
+            }
+        }
         Stream<Application> edited = candidate.staticBackends().stream()
                 .filter(application -> after.hasPasswordConflict(application)
                         && !current.staticBackends().contains(application));
@@ -353,17 +359,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static List<String> problemsOfChanged(
             Configuration current, Configuration candidate, RegistryStatus known) {
         SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
-        List<String> problems = new ArrayList<>();
-        changed.problems().forEach(problem -> problems.add(problem.toString()));
-        problems.addAll(misfits(changed.config(), known));
-        changed.config().applications().forEach((name, application) -> {
-            if (application.settings().replacesWithNothing()) {
-                problems.add("to make " + name + " public, first remove "
-                        + String.join(" and ", application.settings().replaced())
-                        + " from the labels or the file that define it");
-            }
-        });
-        return problems;
+        return Stream.concat(
+                        changed.problems().stream().map(Problem::toString), misfits(changed.config(), known).stream())
+                .toList();
     }
 
     /**

@@ -108,7 +108,7 @@ public final class ApplicationDefaults {
     }
 
     public EverydayAccess everydayAccess(Application application) {
-        SettingsDocument override = override(application.name());
+        SettingsDocument override = override(application);
         return EverydayAccess.of(override.withoutRemoved(application.options().settings()), override);
     }
 
@@ -117,6 +117,11 @@ public final class ApplicationDefaults {
         return override(application.name()).replaced().isEmpty()
                 ? List.of()
                 : everydayAccess(application).ignoredKeys();
+    }
+
+    /** Returns whether an override tries to replace an application's last protection by nothing. */
+    public boolean hasVoidReplacement(Application application) {
+        return !override(application).equals(override(application.name()));
     }
 
     /** Returns whether two password checks would apply to one request for an application. */
@@ -211,14 +216,18 @@ public final class ApplicationDefaults {
         return overrides.getOrDefault(name, SettingsDocument.NONE);
     }
 
+    private SettingsDocument override(Application application) {
+        return override(application.name()).applyingTo(application.options().settings());
+    }
+
     private SettingsLayer own(Application application) {
-        SettingsDocument override = override(application.name());
+        SettingsDocument override = override(application);
         return override.withoutRemoved(application.options().settings())
                 .withFilters(filter -> !override.isReplaced(filter));
     }
 
     private SettingsLayer merged(Application application) {
-        return override(application.name())
+        return override(application)
                 .over(application.options().settings())
                 .over(ContainerDefaults.of(application))
                 .over(common);

@@ -22,8 +22,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
 
     static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
         ObjectNode defined = keys(definition);
-        List<String> replaced = override.replacesWithNothing() ? List.of() : override.replaced();
-        ObjectNode inForce = defined.deepCopy().remove(replaced);
+        ObjectNode inForce = defined.deepCopy().remove(override.replaced());
         keys(override.layer()).forEachEntry((key, value) -> {
             if (key.equals("password") && inForce.get(key) instanceof ArrayNode users) {
                 // Two lists of users are an error, which saving them as one list corrects.
@@ -33,7 +32,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
                 inForce.set(key, value);
             }
         });
-        return new EverydayAccess(defined, inForce, replaced);
+        return new EverydayAccess(defined, inForce, override.replaced());
     }
 
     /** Returns whether a change of the definition alone might not take effect as intended. */

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * An operator's settings for one application or for all applications.
@@ -79,18 +80,21 @@ public record SettingsDocument(
     }
 
     boolean isReplaced(SettingsLayer.Filter inherited) {
-        return !replaced.isEmpty() && !replacesWithNothing() && replaced.contains(EverydayAccess.keyOf(inherited));
+        return !replaced.isEmpty() && replaced.contains(EverydayAccess.keyOf(inherited));
     }
 
     /**
-     * Returns whether {@link #replaced} is void, because this document has no protection of its own. It would otherwise
-     * also cancel a password that the application gets later.
+     * Returns this document as it applies to a definition. It replaces nothing if no password, login or allow list would
+     * remain, because it would then also cancel a password that the definition gets later.
      */
-    public boolean replacesWithNothing() {
-        return !replaced.isEmpty()
-                && layer.withFilters(filter -> !EverydayAccess.keyOf(filter).isEmpty())
-                        .entries()
-                        .isEmpty();
+    SettingsDocument applyingTo(SettingsLayer definition) {
+        boolean leavesProtection = replaced.isEmpty()
+                || Stream.concat(
+                                layer.entries().stream(),
+                                definition.withFilters(filter -> !isReplaced(filter)).entries().stream())
+                        .flatMap(List::stream)
+                        .anyMatch(filter -> !EverydayAccess.keyOf(filter).isEmpty());
+        return leavesProtection ? this : new SettingsDocument(layer, removedFilters, List.of(), complete);
     }
 
     /** Returns {@code lower} without the filters that this document removes. */
