@@ -69,14 +69,8 @@ public final class Demo implements RunningRole {
         return start(FIRST_PORT, ADMIN_PORT, out);
     }
 
-    /**
-     * Like {@link #start}, but uses ephemeral ports, so that the demo cannot occupy a port that another program needs.
-     */
-    public static Demo startOnAnyPorts(PrintWriter out) throws StartException {
-        return start(ANY_PORT, ANY_PORT, out);
-    }
-
-    private static Demo start(int firstPort, int adminPort, PrintWriter out) throws StartException {
+    /** Like {@link #start(PrintWriter)}, but on other ports. Port 0 stands for any free port. */
+    public static Demo start(int firstPort, int adminPort, PrintWriter out) throws StartException {
         try {
             Demo demo = new Demo(
                     freePort(firstPort, LAST_PORT),

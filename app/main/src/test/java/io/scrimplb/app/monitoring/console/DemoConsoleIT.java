@@ -18,7 +18,7 @@ class DemoConsoleIT {
     void aLocalUserMustLogInAndTheLinkOfTheDemoMakesAnOperator() throws Exception {
         StringWriter said = new StringWriter();
         try (Browser browser = Browser.start();
-                Demo demo = Demo.startOnAnyPorts(new PrintWriter(said))) {
+                Demo demo = Demo.start(0, 0, new PrintWriter(said))) {
             Matcher link = Pattern.compile("console +((http\\S+)#\\S+)").matcher(said.toString());
             assertThat(link.find()).isTrue();
 

@@ -366,7 +366,7 @@ final class Admission {
         Branch branch = application.branch();
         SettingsLayer guarded = policy.defaults().guardedSettings(application);
         String own = guarded.accessHash() + (branch == null ? "" : branch.accessHash());
-        String override = policy.defaults().overrideAccessHash(name);
+        SettingsLayer override = policy.defaults().overrideSettings(name);
         List<Guard.Protection> protections = new ArrayList<>();
         if (!own.isEmpty()) {
             protections.add(new Guard.Protection(
@@ -377,16 +377,11 @@ final class Admission {
                     definition.identity(),
                     definition.timeMillis()));
         }
-        if (!override.isEmpty()) {
+        if (!override.accessHash().isEmpty()) {
             protections.add(new Guard.Protection(
                     Guard.Layer.OVERRIDE,
-                    override,
-                    ProtectionText.summary(settings.policy()
-                            .shared()
-                            .application(name)
-                            .settings()
-                            .layer()
-                            .filters()),
+                    override.accessHash(),
+                    ProtectionText.summary(override.filters()),
                     false,
                     name,
                     settings.policy().shared().overrideMillis(name)));

@@ -140,7 +140,7 @@ final class Guards {
     }
 
     private String currentHash(Protection override) {
-        return policy.claims().defaults().overrideAccessHash(override.source());
+        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
     }
 
     /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */

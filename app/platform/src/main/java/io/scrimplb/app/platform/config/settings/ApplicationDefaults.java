@@ -137,7 +137,7 @@ public final class ApplicationDefaults {
      * include the filters that it displaces. After a rename, these would otherwise count as new protection.
      */
     public SettingsLayer guardedSettings(Application application) {
-        return overrideAccessHash(application.name()).isEmpty()
+        return overrideSettings(application.name()).accessHash().isEmpty()
                 ? own(application)
                 : application.options().settings();
     }
@@ -147,9 +147,9 @@ public final class ApplicationDefaults {
         return fromFile.accessHashes();
     }
 
-    /** Returns a stable hash of the access filters in an override, or an empty string if there are none. */
-    public String overrideAccessHash(String name) {
-        return override(name).layer().accessHash();
+    /** Returns the settings of an application's override, which are empty if it has none. */
+    public SettingsLayer overrideSettings(String name) {
+        return override(name).layer();
     }
 
     /**
