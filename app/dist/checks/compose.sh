@@ -345,18 +345,22 @@ check_compose_backup() {
 
 # measure_outage COMMAND...: the command replaces the container while a WebSocket is open.
 measure_outage() {
-  local last first started
+  local last first ended process watcher
   rm -f "$work/outage.started"
   in_background in_network internet timeout "$patience" python3 "$checks/compose.py" outage "$public" echo.example.com \
     "$work/outage.started" >"$work/outage"
   await "the WebSocket" test -e "$work/outage.started"
+  process=$(inspect_on_server scrimp-lb-1 .State.Pid)
+  on server sh -c "timeout $patience tail --pid=$process --sleep-interval=0.02 --follow /dev/null; date +%s%N" >"$work/ended" &
+  watcher=$!
   "$@"
+  wait $watcher
   await_background
   read -r last first <"$work/outage"
-  # Compose starts the new container as soon as it has removed the old one.
-  started=$(on server docker events --since 10m --until 0s --filter event=destroy --format '{{.TimeNano}}' | tail -n 1)
-  say "$*: no answer for $(((first - last) / 1000000)) ms, of which the start took $(((first - started) / 1000000)) ms"
-  ((started - last < 2000000000)) || fail "the interruption is more than two seconds longer than a start"
+  # The time that Docker then takes to remove the container depends on the machine, and on the number of networks.
+  read -r ended <"$work/ended"
+  say "$*: no answer for $(((first - last) / 1000000)) ms, of which the old process took $(((ended - last) / 1000000)) ms to end"
+  ((ended - last < 1000000000)) || fail "the old process ran for more than a second after its last answer"
 }
 
 replace_during_request() {
