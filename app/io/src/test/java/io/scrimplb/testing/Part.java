@@ -1,12 +1,18 @@
 package io.scrimplb.testing;
 
 /**
- * The JUnit tags that move a test from {@code mvn verify} to a part of {@code .ci/full}, as in
- * {@code @Tag(Part.TIMING)}. A test without a tag runs in {@code mvn verify}.
+ * The JUnit tags that move a test out of {@code mvn verify}, as in {@code @Tag(Part.TIMING)}. A test without a tag runs
+ * in {@code mvn verify}. {@link #SLOW} moves it to {@code .ci/run}, and each other tag to a part of {@code .ci/full}.
  *
- * <p>A tag on a class also applies to its subclasses and nested classes. A test with two tags runs in both parts.
+ * <p>A tag on a class also applies to its subclasses and nested classes. A test with the tags of two parts runs in both.
  */
 public final class Part {
+    /**
+     * Is as reliable as the tests of {@code mvn verify}, but takes too long for it. {@code .ci/run} runs it after every
+     * change, unless it also has another tag.
+     */
+    public static final String SLOW = "slow";
+
     /** Runs third-party clients and servers, such as nginx, git, PostgreSQL or Podman. */
     public static final String PROGRAMS = "programs";
 
