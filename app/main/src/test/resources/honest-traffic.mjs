@@ -6,13 +6,14 @@
 // A visit prints what it has measured, and fails if the proxy has delayed, altered or refused its traffic.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, statSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import https from 'node:https';
 import { createInterface } from 'node:readline';
-import { json } from 'node:stream/consumers';
+import { json, text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 
 const [role, address, httpPort, httpsPort, site] = process.argv.slice(2);
@@ -34,6 +35,22 @@ const GALLERY = `<!doctype html>${times(100, i => `<img width=9 height=9 src="/p
     await small, performance.getEntriesByType('resource').pop().nextHopProtocol);
 </script>`;
 
+const SOCKET = `<!doctype html><script>
+  const socket = new WebSocket('wss://' + location.host + '/socket', 'chat');
+  socket.onopen = socket.onerror = event => console.log('socket', event.type);
+</script>`;
+
+/** Accepts a WebSocket like a device that compares header names letter by letter. */
+function acceptWebSocket({ rawHeaders, headers }, socket) {
+  // Go, and therefore Caddy, writes the second spelling.
+  const spelt = name => rawHeaders.includes(name) || rawHeaders.includes(name.replace('Socket', 'socket'));
+  const names = ['Host', 'Origin', 'Upgrade', 'Connection', ...['Key', 'Version', 'Protocol'].map(name => `Sec-WebSocket-${name}`)];
+  if (!names.every(spelt)) return socket.end('HTTP/1.1 400 Bad Request\r\n\r\n');
+  const accept = createHash('sha1').update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
+  socket.on('error', () => {}).write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n'
+    + `Sec-WebSocket-Protocol: chat\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`);
+}
+
 async function application() {
   const zeros = Buffer.alloc(VIDEO_BYTES);
   // A GIF of one pixel, followed by padding.
@@ -43,6 +60,8 @@ async function application() {
     const [, kind, amount] = request.url.split(/[/?]/);
     const arrived = Date.now();
     if (kind === 'gallery') return response.setHeader('Content-Type', 'text/html').end(GALLERY);
+    if (kind === 'chat') return response.setHeader('Content-Type', 'text/html').end(SOCKET);
+    if (kind === 'upload') return response.end(await text(request));
     if (kind === 'picture') return response.setHeader('Content-Type', 'image/gif').end(picture);
     if (kind === 'bytes') return response.end(zeros.subarray(0, Number(amount)));
     if (kind === 'auth') return response.setHeader('Remote-Groups', GROUPS).end();
@@ -51,7 +70,9 @@ async function application() {
     response.end(JSON.stringify({ url: request.url, headers: request.headers, arrived }));
   };
   for (const [port, host] of [[3000, '127.0.0.1'], [3001, '127.0.0.1'], [3006, '::1']]) {
-    await once(http.createServer({ keepAliveTimeout: 0 }, answer).listen(port, host), 'listening');
+    // With a listener for checkContinue, Node does not send 100 Continue.
+    const server = http.createServer({ keepAliveTimeout: 0 }, answer).on('checkContinue', answer).on('upgrade', acceptWebSocket);
+    await once(server.listen(port, host), 'listening');
   }
   execFileSync('openssl', 'req -x509 -newkey rsa:2048 -nodes -subj /CN=device -keyout device.pem -out device.pem'.split(' '));
   const pem = readFileSync('device.pem');
@@ -97,24 +118,30 @@ async function promptly(action) {
   assert.ok(seconds < FEW_SECONDS);
 }
 
-async function browse(expectedProtocol, ...flags) {
+/** Opens a page in Chromium, and returns the groups of the first line of its console that matches the pattern. */
+async function openPage(path, pattern, ...flags) {
   const chromium = spawn('chromium', [
     '--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--no-proxy-server',
     '--enable-logging=stderr', '--remote-debugging-port=0', `--user-data-dir=${mkdtempSync('chromium-')}`,
     `--ignore-certificate-errors-spki-list=${process.env.KEY_HASH}`, `--host-resolver-rules=MAP ${site} ${address}`,
-    ...flags, `https://${site}:${httpsPort}/gallery`,
+    ...flags, `https://${site}:${httpsPort}${path}`,
   ]);
   for await (const line of createInterface(chromium.stderr)) {
-    const [, pictures, seconds, protocol] = line.match(/"gallery (\d+) (\S+) (\w*)"/) ?? [];
-    if (pictures) {
+    const match = line.match(pattern);
+    if (match) {
       chromium.kill();
       await once(chromium, 'exit');
-      console.log(`${pictures} pictures, small requests answered after ${Number(seconds).toFixed(1)} s`);
-      assert.deepEqual([pictures, protocol], ['100', expectedProtocol]);
-      return assert.ok(seconds < FEW_SECONDS);
+      return match.slice(1);
     }
   }
   assert.fail('Chromium has exited');
+}
+
+async function browse(expectedProtocol, ...flags) {
+  const [pictures, seconds, protocol] = await openPage('/gallery', /"gallery (\d+) (\S+) (\w*)"/, ...flags);
+  console.log(`${pictures} pictures, small requests answered after ${Number(seconds).toFixed(1)} s`);
+  assert.deepEqual([pictures, protocol], ['100', expectedProtocol]);
+  assert.ok(seconds < FEW_SECONDS);
 }
 
 /** Replaces all unanswered requests every 100 ms, while another request waits for its answer. */
@@ -156,6 +183,16 @@ const visits = {
   },
   async redirect() {
     assert.equal((await get('/redirect', {}, 302)).headers.location, `http://${site}/login`);
+  },
+  expectation: () => promptly(async () => {
+    const headers = { host: site, expect: '100-continue', 'content-length': 5 };
+    const request = http.request({ host: address, port: httpPort, method: 'PUT', path: '/upload', agent: false, headers });
+    await once(request, 'continue', { signal: AbortSignal.timeout(1000 * FEW_SECONDS) });
+    const [response] = await once(request.end('hello'), 'response');
+    assert.equal(await text(response), 'hello');
+  }),
+  async webSocket() {
+    assert.deepEqual(await openPage('/chat', /"socket (\w+)"/, '--disable-quic'), ['open']);
   },
   async ipv6() {
     const { headers } = await json(await get('/echo', { 'x-forwarded-for': '2001:db8::7' }));

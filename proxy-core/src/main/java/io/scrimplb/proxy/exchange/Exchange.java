@@ -61,6 +61,14 @@ public final class Exchange {
      */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** The state of the request's {@code Expect: 100-continue} (RFC 9110, 10.1.1). */
+    private enum Expectation {
+        /** The request has none, or the endpoint has sent {@code 100 Continue}. */
+        NONE,
+        OPEN,
+        MET_BY_PROXY
+    }
+
     private final Pool pool;
     private final ExchangeResources resources;
     private final RequestFacts facts = new RequestFacts();
@@ -94,6 +102,8 @@ public final class Exchange {
     private boolean awaitsBody;
 
     private long awaitsBodySinceNanos;
+
+    private Expectation expectation = Expectation.NONE;
 
     /** The connection or stream to the endpoint. Null until the request is sent, and null again after the response. */
     private @Nullable EndpointStream endpoint;
@@ -282,6 +292,7 @@ public final class Exchange {
         // leave the choice of framing until the body is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
+        expectation = facts.expectsContinue ? Expectation.OPEN : Expectation.NONE;
         // Internal lookups, such as asking which file a URL maps to, must not disturb the round-robin order of real
         // requests. Run these lookups on a copy of the upstream.
         Upstream among = facts.isPathQuery ? upstream.copy() : upstream;
@@ -523,11 +534,45 @@ public final class Exchange {
     /** Forwards an interim response (1xx). Some applications send many of them to show that they are still working. */
     public void onInterimResponse(ResponseHead head) {
         progress.countInterim();
+        if (head.status == 100) {
+            // Some clients take a second 100 for the final response.
+            if (expectation == Expectation.MET_BY_PROXY) {
+                return;
+            }
+            expectation = Expectation.NONE;
+        }
         if (facts.atLeastHttp11 && !isPreflight()) {
             facts.responseEdits.dropReserved(head.lines);
             client().sendInterim(head);
             written();
         }
+    }
+
+    /** Returns whether the client is holding its body back until it receives {@code 100 Continue}. */
+    private boolean awaitsContinue() {
+        return expectation == Expectation.OPEN && !request.done() && !request.moreSent();
+    }
+
+    /**
+     * Returns whether to send {@code 100 Continue} on behalf of the endpoint. Some servers ignore the expectation and
+     * wait for the body, while the client waits for them. A responder or a child load balancer sends its own.
+     */
+    private boolean isContinueDue(long nowNanos) {
+        Endpoint chosen = search.attempt().endpoint();
+        return awaitsContinue()
+                && !progress.responseStarted()
+                && facts.responder == null
+                && (chosen == null || !chosen.isChild())
+                && nowNanos - request.endNanos() > deadlines().expectContinue();
+    }
+
+    private void sendContinue() {
+        expectation = Expectation.MET_BY_PROXY;
+        ResponseHead head = resources.responseHead();
+        head.setContinue();
+        client().sendInterim(head);
+        written();
+        flushResponse();
     }
 
     private boolean isPreflight() {
@@ -830,7 +875,11 @@ public final class Exchange {
         if (resendIfUnresponsive(from)) {
             return;
         }
-        LocalReply overdue = progress.overdue(nowNanos, deadlines(), client(), from, request, facts.expectsContinue);
+        if (isContinueDue(nowNanos)) {
+            sendContinue();
+            return;
+        }
+        LocalReply overdue = progress.overdue(nowNanos, deadlines(), client(), from, request, awaitsContinue());
         if (overdue != null) {
             fail(overdue);
         }

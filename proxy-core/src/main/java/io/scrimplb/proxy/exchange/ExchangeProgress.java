@@ -75,7 +75,7 @@ final class ExchangeProgress {
     /**
      * Checks the timeouts that apply once the endpoint is connected.
      *
-     * @param expectsContinue whether the client waits for "100 Continue" before sending its body
+     * @param awaitsContinue whether the client waits for "100 Continue" before sending its body
      * @return the error reply, or null if no timeout has expired
      */
     @Nullable
@@ -85,14 +85,13 @@ final class ExchangeProgress {
             ClientStream client,
             EndpointStream endpoint,
             OutgoingRequest request,
-            boolean expectsContinue) {
+            boolean awaitsContinue) {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
         // Measure how long this request has made no progress. While we are only uploading, ignore data sent to the
         // client, because it belongs to other requests on the same connection.
         long still = watch.measureStall(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
-        boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !request.done() && !awaitsContinue && endpoint.isWritable();
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {

@@ -21,7 +21,6 @@ import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.socket.HostSilence;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,8 +44,6 @@ public final class ResponderStream implements EndpointStream {
 
     /** Estimated heap use per header of a {@link RequestInfo}. */
     private static final int HEADER_FOOTPRINT = 128;
-
-    private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final ExchangeResources resources;
     private final SocketApi socketApi;
@@ -338,7 +335,7 @@ public final class ResponderStream implements EndpointStream {
             reader = next;
             if (exchange != null && continueDue && !headSent) {
                 continueDue = false;
-                resources.responseHead().parse(CONTINUE, CONTINUE.length);
+                resources.responseHead().setContinue();
                 exchange.onInterimResponse(resources.responseHead());
             }
         }

@@ -64,7 +64,7 @@ public final class ResponderListener {
                 Map.of(),
                 CertificateTable.EMPTY,
                 new LimitSpec(MAX_HEADER_BYTES, Integer.MAX_VALUE, Integer.MAX_VALUE),
-                new TimeoutSpec(IDLE, IDLE, IDLE, IDLE, MAX_PAUSE, IDLE),
+                new TimeoutSpec(IDLE, IDLE, IDLE, IDLE, MAX_PAUSE, IDLE, IDLE),
                 ProxyTrust.NONE);
         var exchanges = new Exchange.Pool(
                 loops.loops().get(0), new ProxyContext(() -> withoutRoutes, AccessLog.OFF, 1, Duration.ZERO));

@@ -14,12 +14,12 @@ final class Http1HeadWriter {
     private static final byte[] GET = "GET".getBytes(US_ASCII);
     private static final byte[] SPACE = {' '};
     private static final byte[] VERSION = " HTTP/1.1\r\n".getBytes(US_ASCII);
-    private static final byte[] HOST = "host: ".getBytes(US_ASCII);
-    private static final byte[] COOKIE = "cookie: ".getBytes(US_ASCII);
+    private static final byte[] HOST = "host".getBytes(US_ASCII);
+    private static final byte[] COOKIE = "cookie".getBytes(US_ASCII);
     private static final byte[] CRUMB = "; ".getBytes(US_ASCII);
     private static final byte[] COLON = ": ".getBytes(US_ASCII);
     private static final byte[] WEBSOCKET =
-            "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: ".getBytes(US_ASCII);
+            "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: ".getBytes(US_ASCII);
 
     private final HeadBuffer out = new HeadBuffer();
 
@@ -37,9 +37,10 @@ final class Http1HeadWriter {
      */
     void write(FieldSection in, int[] pseudo, boolean cookies, byte @Nullable [] key) {
         out.clear();
+        boolean webSocket = key != null;
         int authority = pseudo[PseudoHeader.AUTHORITY];
         boolean plainConnect = pseudo[PseudoHeader.PATH] == ABSENT;
-        if (key != null) {
+        if (webSocket) {
             out.put(GET);
         } else {
             putValue(in, pseudo[PseudoHeader.METHOD]);
@@ -48,20 +49,19 @@ final class Http1HeadWriter {
         putValue(in, plainConnect ? authority : pseudo[PseudoHeader.PATH]);
         out.put(VERSION);
         if (authority != ABSENT) {
-            out.put(HOST);
+            putName(HOST, 0, HOST.length, webSocket);
             putValue(in, authority);
             out.putCrlf();
         }
         for (int i = 0; i < in.count; i++) {
-            if (passes(in, i, authority != ABSENT, key != null)) {
-                out.put(in.bytes, in.nameStart[i], in.valueStart[i]);
-                out.put(COLON);
+            if (passes(in, i, authority != ABSENT, webSocket)) {
+                putName(in.bytes, in.nameStart[i], in.valueStart[i], webSocket);
                 putValue(in, i);
                 out.putCrlf();
             }
         }
         if (cookies) {
-            joinCrumbs(in);
+            joinCrumbs(in, webSocket);
         }
         if (key != null) {
             out.put(WEBSOCKET);
@@ -83,13 +83,13 @@ final class Http1HeadWriter {
     }
 
     /** Combines all {@code cookie} fields into a single header, as HTTP/1.1 requires (RFC 9113, 8.2.3). */
-    private void joinCrumbs(FieldSection in) {
+    private void joinCrumbs(FieldSection in, boolean webSocket) {
         boolean first = true;
         for (int i = 0; i < in.count; i++) {
             int from = in.nameStart[i];
             if (in.valueStart[i] - from == 6 && HeaderField.is(in.bytes, from, "cookie")) {
                 if (first) {
-                    out.put(COOKIE);
+                    putName(COOKIE, 0, COOKIE.length, webSocket);
                 } else {
                     out.put(CRUMB);
                 }
@@ -98,6 +98,28 @@ final class Http1HeadWriter {
             }
         }
         out.putCrlf();
+    }
+
+    /**
+     * Writes a lower-case name and its colon. In a WebSocket handshake, the name is spelt as in RFC 6455, because some
+     * devices compare names letter by letter. Other proxies let browsers use HTTP/1.1, which keeps that spelling.
+     */
+    private void putName(byte[] b, int start, int end, boolean webSocket) {
+        if (webSocket) {
+            out.put(capitalized(b, start, end).replace("Websocket", "WebSocket").getBytes(US_ASCII));
+        } else {
+            out.put(b, start, end);
+        }
+        out.put(COLON);
+    }
+
+    private static String capitalized(byte[] b, int start, int end) {
+        StringBuilder name = new StringBuilder();
+        for (int i = start; i < end; i++) {
+            boolean startsWord = i == start || b[i - 1] == '-';
+            name.append(startsWord ? Character.toUpperCase((char) b[i]) : (char) b[i]);
+        }
+        return name.toString();
     }
 
     private void putValue(FieldSection in, int field) {

@@ -18,6 +18,8 @@ public final class ResponseHead {
      */
     public static final int MAX_LINES = 1000;
 
+    private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
     public final HeaderLines lines = new HeaderLines();
     public byte[] bytes = new byte[0];
     private int end;
@@ -178,6 +180,11 @@ public final class ResponseHead {
         endsStream = false;
         lines.chunked = false;
         lines.contentLength = HeaderLines.NO_LENGTH;
+    }
+
+    /** Makes this the head of {@code 100 Continue}. */
+    public void setContinue() {
+        parse(CONTINUE, CONTINUE.length);
     }
 
     /**

@@ -35,6 +35,7 @@ public final class Snapshot {
             long clientIdle,
             long firstByte,
             long tunnelIdle,
+            long expectContinue,
             int minBytesPerSecond,
             long rateGrace) {
         static Deadlines of(TimeoutSpec timeouts, LimitSpec limits) {
@@ -43,6 +44,7 @@ public final class Snapshot {
                     timeouts.clientIdle().toNanos(),
                     timeouts.firstByte().toNanos(),
                     timeouts.tunnelIdle().toNanos(),
+                    timeouts.expectContinue().toNanos(),
                     limits.minBytesPerSecond(),
                     limits.rateGrace().toNanos());
         }
@@ -169,6 +171,7 @@ public final class Snapshot {
                 deadlines.clientIdle(),
                 own.firstByte().map(Duration::toNanos).orElse(deadlines.firstByte()),
                 own.tunnelIdle().map(Duration::toNanos).orElse(deadlines.tunnelIdle()),
+                deadlines.expectContinue(),
                 deadlines.minBytesPerSecond(),
                 deadlines.rateGrace());
     }

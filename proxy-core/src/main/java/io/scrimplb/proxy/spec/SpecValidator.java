@@ -309,6 +309,7 @@ public final class SpecValidator {
                         wanted.clientIdle(),
                         wanted.connect(),
                         wanted.firstByte(),
+                        wanted.expectContinue(),
                         wanted.tunnelIdle(),
                         wanted.drain())
                 .stream()

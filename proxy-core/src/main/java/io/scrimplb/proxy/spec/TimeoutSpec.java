@@ -13,6 +13,8 @@ import java.time.Duration;
  * @param firstByte the time allowed between the end of the request and the start of the response. Expiry causes a 504
  * @param tunnelIdle the idle timeout for WebSockets, TCP sessions and response bodies
  * @param drain the time allowed for requests to finish at shutdown
+ * @param expectContinue how long an endpoint has to accept or refuse a request with {@code Expect: 100-continue}. On
+ *     expiry, the proxy itself asks the client for the body
  */
 public record TimeoutSpec(
         Duration clientHeader,
@@ -20,7 +22,11 @@ public record TimeoutSpec(
         Duration connect,
         Duration firstByte,
         Duration tunnelIdle,
-        Duration drain) {
+        Duration drain,
+        Duration expectContinue) {
+    /** The default of {@link #expectContinue}. It is well below the second for which curl waits. */
+    public static final Duration EXPECT_CONTINUE = Duration.ofMillis(200);
+
     /** Returns the default timeouts. */
     public static TimeoutSpec defaults() {
         return new TimeoutSpec(
@@ -29,6 +35,7 @@ public record TimeoutSpec(
                 Duration.ofSeconds(3),
                 Duration.ofMinutes(10),
                 Duration.ofHours(1),
-                Duration.ofSeconds(30));
+                Duration.ofSeconds(30),
+                EXPECT_CONTINUE);
     }
 }

@@ -56,6 +56,7 @@ final class SpecBuilder {
     private Duration clientIdle = NEVER;
     private Duration connect = NEVER;
     private Duration firstByte = NEVER;
+    private Duration expectContinue = NEVER;
     private Duration tunnelIdle = NEVER;
 
     /** An empty spec. */
@@ -254,6 +255,11 @@ final class SpecBuilder {
         return this;
     }
 
+    SpecBuilder expectContinue(Duration limit) {
+        expectContinue = limit;
+        return this;
+    }
+
     SpecBuilder firstByte(Duration limit) {
         firstByte = limit;
         return this;
@@ -265,7 +271,7 @@ final class SpecBuilder {
     }
 
     ProxySpec build() {
-        TimeoutSpec timeouts = new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER);
+        TimeoutSpec timeouts = new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER, expectContinue);
         return new ProxySpec(revision, listeners, routes, upstreams, tls, limits, timeouts, trusted);
     }
 

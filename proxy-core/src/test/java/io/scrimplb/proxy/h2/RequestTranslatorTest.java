@@ -273,7 +273,7 @@ class RequestTranslatorTest {
     }
 
     @Test
-    void aWebSocketBecomesAnUpgradeWithAKey() {
+    void aWebSocketBecomesAnUpgradeWithAKeyAndTheSpellingOfRfc6455() {
         assertThat(fault(
                         false,
                         ":method: CONNECT",
@@ -282,13 +282,19 @@ class RequestTranslatorTest {
                         ":authority: a.test",
                         ":path: /chat",
                         "sec-websocket-version: 13",
+                        "sec-websocket-protocol: chat",
+                        "sec-websocket-extensions: permessage-deflate",
+                        "origin: http://a.test",
+                        "cookie: a=b",
                         "sec-websocket-key: c3RyYW5nZXIncyBrZXkhIQ=="))
                 .isNull();
         String key = new String(translator.webSocketKey(), ISO_8859_1);
         assertThat(Base64.getDecoder().decode(key)).hasSize(16);
         assertThat(text())
-                .isEqualTo("GET /chat HTTP/1.1\r\nhost: a.test\r\nsec-websocket-version: 13\r\n"
-                        + "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: " + key + "\r\n\r\n");
+                .isEqualTo("GET /chat HTTP/1.1\r\nHost: a.test\r\nSec-WebSocket-Version: 13\r\n"
+                        + "Sec-WebSocket-Protocol: chat\r\nSec-WebSocket-Extensions: permessage-deflate\r\n"
+                        + "Origin: http://a.test\r\nCookie: a=b\r\n"
+                        + "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: " + key + "\r\n\r\n");
     }
 
     @Test

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /** A proxy with one event loop and one endpoint, shared by all cases of a test class. */
 final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoCloseable {
     private static final String WEB = "web";
-    private static final TimeoutSpec NO_TIMEOUTS = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
+    private static final TimeoutSpec NO_TIMEOUTS = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
     private static final String CANARY_REQUEST =
             "GET " + ScriptedEndpoint.CANARY + " HTTP/1.1\r\nHost: canary.test\r\nConnection: close\r\n\r\n";
     private static final String CANARY_LINE = "GET " + ScriptedEndpoint.CANARY + " HTTP/1.1\r\n";
@@ -74,7 +74,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     /** With this timeout for clients that make no progress. */
     static StrictProxy withClientIdle(Duration limit) {
         return new StrictProxy(
-                LimitSpec.defaults(), new TimeoutSpec(limit, limit, NEVER, NEVER, NEVER, NEVER), Transport.AUTO);
+                LimitSpec.defaults(), new TimeoutSpec(limit, limit, NEVER, NEVER, NEVER, NEVER, NEVER), Transport.AUTO);
     }
 
     /** Starts at once. The caller closes it. */

@@ -283,7 +283,7 @@ class ErrorHeaderIT {
         List<RouteSpec> routes = upstreams.stream()
                 .map(upstream -> new RouteSpec("web", upstream.name() + ".test", "/", upstream.name()))
                 .toList();
-        var patient = new TimeoutSpec(PATIENCE, PATIENCE, PATIENCE, PATIENCE, PATIENCE, PATIENCE);
+        var patient = new TimeoutSpec(PATIENCE, PATIENCE, PATIENCE, PATIENCE, PATIENCE, PATIENCE, PATIENCE);
         var unused =
                 proxy.apply(new ProxySpec(0, listeners, routes, upstreams, LimitSpec.defaults(), patient, List.of()));
         expect("500 internal", ask("GET /", "failing"));

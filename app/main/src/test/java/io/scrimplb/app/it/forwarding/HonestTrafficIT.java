@@ -80,6 +80,8 @@ class HonestTrafficIT {
                             "app.test",
                             List.of(Proxy.SCRIMP)),
                     new Row("an IPv6 client behind a trusted proxy", "ipv6", "app.test"),
+                    new Row("an upload to a server that never sends 100 Continue", "expectation", "app.test"),
+                    new Row("Chromium's WebSocket to a device that minds capitals", "webSocket", "app.test"),
                     new Row("a user in 201 groups, with forward auth", "groups", "login.test")),
             List.of(
                     new Row("small requests after 100 pictures", "gallery", "app.test"),
