@@ -71,9 +71,7 @@
     <scrimp.it.seconds>3600</scrimp.it.seconds>
     <!-- Few per core, because each integration test starts several processes. .ci/full takes one, because it measures time. -->
     <scrimp.it.forks>1.5C</scrimp.it.forks>
-    <!-- How often an integration test that has failed is run again. -->
-    <scrimp.it.reruns>1</scrimp.it.reruns>
-    <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/full selects the others. -->
+    <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/run and .ci/full select the others. -->
     <groups>none()</groups>
     <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -507,8 +505,6 @@
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
             <forkCount>${scrimp.it.forks}</forkCount>
-            <!-- The summary at the end of the build names a test that passed only when rerun. Unit tests are never rerun. -->
-            <rerunFailingTestsCount>${scrimp.it.reruns}</rerunFailingTestsCount>
             <runOrder>alphabetical</runOrder>
             <!-- For all tests of a process together. Each test has its own limit. -->
             <forkedProcessTimeoutInSeconds>${scrimp.it.seconds}</forkedProcessTimeoutInSeconds>
@@ -600,6 +596,13 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- The tests of .ci/run: all that belong to no part of .ci/full. So a misspelt tag cannot remove a test from both scripts. -->
+      <id>slow-tests</id>
+      <properties>
+        <groups>!(programs | browsers | network | floods | timing | protection | scenarios)</groups>
+      </properties>
     </profile>
     <profile>
       <!-- -Dtest=NAME runs only the named unit tests, whatever their tags. -->

@@ -45,8 +45,8 @@ jobs:
               PATH=/opt/node/bin:$PATH $COMMAND'
         env:
           COMMAND: ${{ inputs.command }}
-      - name: Print the reports of failed and flaky tests
+      - name: Print the reports of failed tests
         if: always()
         run: |
           sudo find "$RUNNER_TEMP/src" -path '*-reports/TEST-*.xml' \
-            -exec grep -qE '<(failure|error|flaky)' {} ';' -exec cat {} ';'
+            -exec grep -qE '<(failure|error)' {} ';' -exec cat {} ';'

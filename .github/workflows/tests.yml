@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 jobs:
-  # The README's command, as a user who is not root.
+  # The README's command with the slow tests, as a user who is not root.
   verify:
     strategy:
       fail-fast: false
@@ -28,7 +28,7 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
       # With CI=true, a test fails if its program is missing.
-      - run: env -u CI mvn -B -ntp verify
+      - run: env -u CI mvn -B -ntp verify -Pslow-tests
 
   gate:
     uses: ./.github/workflows/debian.yml

@@ -213,7 +213,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The last step of the last module says which tests were skipped, and which were flaky. -->
+            <!-- The last step of the last module says which tests were skipped. -->
             <id>summary</id>
             <phase>verify</phase>
             <goals>

@@ -13,7 +13,7 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
-/** Ends {@code mvn verify}: counts the tests by outcome, gives the reasons for skipped tests, and names flaky ones. */
+/** Ends {@code mvn verify}: counts the tests by outcome, and gives the reasons for skipped tests. */
 public final class Summary {
     private Summary() {}
 
@@ -33,7 +33,6 @@ public final class Summary {
         int passed = 0;
         int failed = 0;
         Map<String, Integer> skipped = new TreeMap<>();
-        List<String> flaky = new ArrayList<>();
         for (File report : reports) {
             NodeList tests = DocumentBuilderFactory.newDefaultInstance()
                     .newDocumentBuilder()
@@ -47,9 +46,6 @@ public final class Summary {
                     failed++;
                 } else {
                     passed++;
-                    if (has(test, "flakyFailure") || has(test, "flakyError")) {
-                        flaky.add(test.getAttribute("classname") + "." + test.getAttribute("name"));
-                    }
                 }
             }
         }
@@ -62,7 +58,6 @@ public final class Summary {
         skipped.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
                 .forEach(entry -> lines.add("%6d skipped: %s".formatted(entry.getValue(), entry.getKey())));
-        flaky.stream().sorted().forEach(name -> lines.add("FLAKY: " + name + " failed, and passed when it was rerun."));
         return lines;
     }
 

@@ -28,22 +28,4 @@ final class SummaryTest {
                         "Tests: 6 passed, 4 failed, 6 skipped.", "     4 skipped: slow", "     2 skipped: needs root");
         assertThat(Summary.of(project, Long.MAX_VALUE)).isEmpty();
     }
-
-    @Test
-    void endsWithTheTestsThatPassedOnlyWhenRerun(@TempDir Path project) throws Exception {
-        Path reports = Files.createDirectories(project.resolve("a/target/failsafe-reports"));
-        Files.writeString(reports.resolve("TEST-A.xml"), """
-                <testsuite>
-                  <testcase classname="AIT" name="steady"/>
-                  <testcase classname="AIT" name="threwOnce"><flakyError/></testcase>
-                  <testcase classname="AIT" name="failedOnce"><flakyFailure/></testcase>
-                  <testcase classname="AIT" name="failedTwice"><failure/><rerunFailure/></testcase>
-                </testsuite>""");
-
-        assertThat(Summary.of(project, 0))
-                .containsExactly(
-                        "Tests: 3 passed, 1 failed, 0 skipped.",
-                        "FLAKY: AIT.failedOnce failed, and passed when it was rerun.",
-                        "FLAKY: AIT.threwOnce failed, and passed when it was rerun.");
-    }
 }

@@ -12,6 +12,8 @@ import io.scrimplb.app.it.rig.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,7 @@ class BanIT {
     Path directory;
 
     @Test
+    @Tag(Part.SLOW)
     void aBanAtOneLoadBalancerHoldsAtTheOtherAndOutlivesItsRestart() throws Exception {
         Site site = new Site(rig, directory);
         int port = Ports.any();

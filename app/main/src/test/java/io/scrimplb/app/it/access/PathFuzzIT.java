@@ -38,6 +38,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -195,6 +197,7 @@ class PathFuzzIT {
     private long startNanos;
 
     @Test
+    @Tag(Part.SLOW)
     @Timeout(value = 365, unit = TimeUnit.DAYS) // The real limit depends on the number of cases; see LIMIT_PER_CASE.
     void noApplicationFindsAProtectedPathInARequestThatHasSkippedItsFilter() throws Exception {
         assumeModules(FILES);

@@ -19,8 +19,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks four rules:
@@ -56,15 +54,20 @@ class ProtectionIT {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "define a / host open; define b / file open; define b /v1 dotted open; define b /admin label whole; calm;"
-                        + "remove a; delete b /admin",
-                "define a / file open; default file on; invite lb2 reachable; calm;"
-                        + "override a / on lb2; default file off; invite lb1 unreachable"
-            })
-    void protectionHoldsInAFixedSequence(String sequence) throws Exception {
+    @Test
+    void protectionHoldsWhenDefinitionsAreRemoved() throws Exception {
+        assertProtectionHolds("define a / host open; define b / file open; define b /v1 dotted open;"
+                + "define b /admin label whole; calm; remove a; delete b /admin");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void protectionHoldsWhenLoadBalancersAreInvited() throws Exception {
+        assertProtectionHolds("define a / file open; default file on; invite lb2 reachable; calm;"
+                + "override a / on lb2; default file off; invite lb1 unreachable");
+    }
+
+    private void assertProtectionHolds(String sequence) throws Exception {
         assertThat(violation(Step.parse(sequence), true)).isEmpty();
     }
 
@@ -78,7 +81,7 @@ class ProtectionIT {
     void protectionHoldsInNewSequences() throws Exception {
         String given = System.getProperty("scrimp.test.steps");
         if (given != null) {
-            protectionHoldsInAFixedSequence(given);
+            assertProtectionHolds(given);
             return;
         }
         Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("scrimp.test.minutes", 10)));

@@ -235,6 +235,7 @@ class ContainersIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void containersComeAndGoBehindATunnel() throws Exception {
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();

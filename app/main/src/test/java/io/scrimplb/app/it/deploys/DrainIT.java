@@ -206,6 +206,7 @@ class DrainIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void accessLogAndMetricsSpeakTheWordsOfTheContract() throws Exception {
         assertThat(HttpClientConnection.get(port, "web.test", "/a?b=\"c\"").status())
                 .isIn(200, 400);

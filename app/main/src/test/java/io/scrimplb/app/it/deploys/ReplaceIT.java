@@ -102,6 +102,7 @@ class ReplaceIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void noConnectionIsLostAndWebSocketsGoOn() throws Exception {
         FreshConnections plain =
                 rig.closing(new FreshConnections(HOST, REQUESTS_PER_SECOND, () -> new HttpClientConnection(port)));

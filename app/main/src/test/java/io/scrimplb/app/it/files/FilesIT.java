@@ -91,6 +91,7 @@ class FilesIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aBackendServesASinglePageApplicationAndItsApiThroughATunnelOrDirectly() throws Exception {
         String secret = ClusterSecret.generate().reveal();
         Admin admin =

@@ -60,6 +60,7 @@ class ApplicationSettingsIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void settingsChangeWithoutARestartAndZstdIsLoadedOnlyWhenItIsWanted() throws Exception {
         Site site = new Site(rig, directory);
         Scrimp balancer = site.balancer(config -> config.putObject("load-balancer-config")

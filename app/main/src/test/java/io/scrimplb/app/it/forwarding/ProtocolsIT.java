@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Locale;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIServerName;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +91,7 @@ class ProtocolsIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void filtersChooseTheServerNameAndGuardTheResponses() throws Exception {
         Prerequisite.program("curl");
         String secret = "q7Zr2LxV9mTb4KcW8nHs1YdG6pJf3AeU";

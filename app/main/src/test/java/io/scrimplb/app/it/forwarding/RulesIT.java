@@ -23,6 +23,8 @@ import java.net.http.HttpRequest;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +42,7 @@ class RulesIT {
     private final int port = Ports.listen();
 
     @Test
+    @Tag(Part.SLOW)
     void rulesFromEverySourceApplyAndAreExplained() throws Exception {
         ClusterSecret secret = ClusterSecret.generate();
         Site site = new Site(rig, directory);

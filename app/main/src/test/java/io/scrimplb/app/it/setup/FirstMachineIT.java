@@ -45,6 +45,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -198,6 +200,7 @@ class FirstMachineIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void editSavesOnlyAValidText() throws Exception {
         serveBlog(application("blog"));
         int first = application("first").port();
@@ -214,6 +217,19 @@ class FirstMachineIT {
         assertThat(directory.resolve("state/cluster/apps.d/wiki.yaml"))
                 .content()
                 .contains("# moved\n");
+    }
+
+    @Test
+    void aRateLimitIsOneLineOfTheApplicationsFile() throws Exception {
+        serveBlog(application("blog"));
+        machine.run("add", "wiki=" + application("wiki").port() + "," + HOST + "/wiki@" + port);
+
+        assertThat(edit("wiki", "$a rate-limit: {requests: 2, per: 1h}").awaitExit())
+                .isZero();
+
+        assertThat(List.of(get("/wiki"), get("/wiki"))).containsOnly("wiki");
+        assertThat(HttpClientConnection.get(port, HOST, "/wiki").status()).isEqualTo(429);
+        assertThat(get("/")).isEqualTo("blog");
     }
 
     private Scrimp edit(String name, String sedScript) throws IOException {
@@ -260,6 +276,7 @@ class FirstMachineIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aDeployToAnotherPortLosesNoRequest() throws Exception {
         TestEndpoint old = application("blog");
         serveBlog(old);

@@ -19,6 +19,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +38,7 @@ class MoreMachinesIT {
     private final int port = Ports.listen();
 
     @Test
+    @Tag(Part.SLOW)
     void anInvitationRequestedDuringStartupCausesNoInternalError() throws Exception {
         Machine first = machine("first");
         Scrimp balancer = first.start("lb");
@@ -112,6 +115,7 @@ class MoreMachinesIT {
 
     /** No application has a domain, so the CA is never contacted. */
     @Test
+    @Tag(Part.SLOW)
     void theCommandForALoadBalancerTurnsOnHttpsAndOneThatJoinsWithoutItIsNamed() throws Exception {
         Machine first = machine("first");
         first.config().putObject("load-balancer-config").put("https-redirect-port", port);
@@ -126,6 +130,7 @@ class MoreMachinesIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void invitingALoadBalancerNamesTheHttpsSettingsAndFilesThatItNeeds() throws Exception {
         Path chain = directory.resolve("shop.pem");
         Path key = directory.resolve("shop.key");
@@ -155,6 +160,7 @@ class MoreMachinesIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void addAndDeploySayThatTheOperatorHasDrainedTheBackend() throws Exception {
         Machine first = machine("first");
         first.config()
@@ -198,6 +204,7 @@ class MoreMachinesIT {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anIncompatibleVersionWaitsUntilItIsPromotedAndCanBeRolledBack() throws Exception {
         Site site = new Site(rig, directory);
         Admin admin = site.balancer().admin();

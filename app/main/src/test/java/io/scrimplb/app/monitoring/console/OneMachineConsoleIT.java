@@ -34,6 +34,7 @@ class OneMachineConsoleIT {
 
     /** The only journey of the gate that needs a browser. */
     @Test
+    @Tag(Part.SLOW)
     void theApplicationPageShowsSettingsOriginAndCertificateAndAnEditKeepsTheComments() throws Exception {
         Path file = Files.createDirectory(directory.resolve("apps.d")).resolve("diary.yaml");
         try (ConsoleCluster machine = startMachine(file.getParent());
