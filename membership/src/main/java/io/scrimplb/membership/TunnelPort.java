@@ -41,7 +41,7 @@ public interface TunnelPort {
 
     /**
      * Adds TLS to a backend's unconnected channel. The load balancer must prove that it knows the cluster secret before
-     * any data is exchanged.
+     * any data is exchanged. The handshake has no time limit, so the caller must set one.
      */
     void secure(Channel channel);
 }

@@ -119,7 +119,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             connection.failed(e);
             return;
         }
-        if (tunnels != null && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
+        if (tunnels != null && TunnelTls.isTunnel(tls)) {
             if (handshakes.isRevoked(proof)) {
                 connection.closeForViolation("a revoked member tried to open a tunnel");
             } else {

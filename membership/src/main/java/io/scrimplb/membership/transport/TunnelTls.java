@@ -28,6 +28,9 @@ import javax.net.ssl.SSLParameters;
  *
  * <p>The native BoringSSL library is preferred if it is available. The JDK's encryption is fast only with the JVM's
  * optimizing compiler, which we turn off in processes with little memory.
+ *
+ * <p>Without that library, tunnels use the same engines as cluster connections. Netty's wrapper for the JDK's engine
+ * would take up to a second of processor time to initialize, on the cluster's event loop and during a handshake.
  */
 final class TunnelTls {
     /** The ALPN name of the tunnel protocol. */
@@ -36,8 +39,29 @@ final class TunnelTls {
     private TunnelTls() {}
 
     static SSLEngine server(Credentials credentials) throws SSLException {
+        if (!OpenSsl.isAvailable()) {
+            return credentials.serverEngine(List.of(PROTOCOL));
+        }
         Credentials.EngineParts parts = credentials.engineParts();
-        return engine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts);
+        return nativeEngine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts);
+    }
+
+    private static SSLEngine client(Credentials credentials) throws SSLException {
+        if (!OpenSsl.isAvailable()) {
+            return credentials.clientEngine(List.of(PROTOCOL));
+        }
+        Credentials.EngineParts parts = credentials.engineParts();
+        SSLEngine engine = nativeEngine(
+                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null), parts);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setServerNames(List.of(parts.serverName()));
+        engine.setSSLParameters(parameters);
+        return engine;
+    }
+
+    /** Returns whether a completed handshake has selected the tunnel protocol. */
+    static boolean isTunnel(SslHandler tls) {
+        return PROTOCOL.equals(tls.engine().getApplicationProtocol());
     }
 
     /**
@@ -47,13 +71,9 @@ final class TunnelTls {
      */
     static void addClient(Credentials credentials, Channel channel, Consumer<VerifiedMember> opened)
             throws SSLException {
-        Credentials.EngineParts parts = credentials.engineParts();
-        SSLEngine engine = engine(
-                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null), parts);
-        SSLParameters parameters = engine.getSSLParameters();
-        parameters.setServerNames(List.of(parts.serverName()));
-        engine.setSSLParameters(parameters);
-        SslHandler tls = new SslHandler(engine);
+        SslHandler tls = new SslHandler(client(credentials));
+        // The owner of the channel limits the whole attempt, which includes the handshake.
+        tls.setHandshakeTimeoutMillis(0);
         channel.pipeline().addLast(tls, new LoadBalancerCheck(credentials, tls, opened));
     }
 
@@ -61,8 +81,8 @@ final class TunnelTls {
      * Creates an engine with its own context, so that sessions cannot be resumed and every handshake verifies
      * certificates.
      */
-    private static SSLEngine engine(SslContextBuilder side, Credentials.EngineParts parts) throws SSLException {
-        SslContext context = side.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
+    private static SSLEngine nativeEngine(SslContextBuilder side, Credentials.EngineParts parts) throws SSLException {
+        SslContext context = side.sslProvider(SslProvider.OPENSSL_REFCNT)
                 .trustManager(parts.trust())
                 .protocols("TLSv1.3")
                 .applicationProtocolConfig(new ApplicationProtocolConfig(
@@ -104,7 +124,7 @@ final class TunnelTls {
             }
             if (!handshake.isSuccess()) {
                 refuse(ctx, "the handshake failed: " + TlsHandshakes.describe(handshake.cause()));
-            } else if (!PROTOCOL.equals(tls.applicationProtocol()) || !admit()) {
+            } else if (!isTunnel(tls) || !admit()) {
                 refuse(ctx, "the peer is not a load balancer of this cluster");
             } else {
                 ctx.pipeline().remove(this);
