@@ -82,7 +82,6 @@ final class Tunnels implements TunnelPort {
                 channel.close();
                 return;
             }
-            connections.closed(connection);
             for (ChannelHandler handler : List.copyOf(channel.pipeline().toMap().values())) {
                 if (!(handler instanceof SslHandler)) {
                     channel.pipeline().remove(handler);
@@ -94,6 +93,9 @@ final class Tunnels implements TunnelPort {
             // that task, so that Netty is done before the new owner takes over.
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
+                        // Forget the connection only now. A sweep in between would find nothing to check, and put off
+                        // the next check for a revocation.
+                        connections.closed(connection);
                         to.accept(member, channel);
                         trust.tunnelOpened(channel, proof);
                     }));
