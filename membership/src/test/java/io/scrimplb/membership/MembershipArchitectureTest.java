@@ -1,9 +1,12 @@
 package io.scrimplb.membership;
 
 import io.scrimplb.testing.PackageTable;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The packages of the cluster. Only two of them know JGroups, and one of these knows Netty. */
+@Tag(Part.SLOW)
 final class MembershipArchitectureTest {
     private static final PackageTable PACKAGES =
             new PackageTable("io.scrimplb.membership", "", "trust", "wire", "announce", "transport", "jgroups");

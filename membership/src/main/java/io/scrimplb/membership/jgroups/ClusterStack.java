@@ -88,7 +88,8 @@ record ClusterStack(
             Receiver receiver)
             throws Exception {
 
-        SeedDiscovery discovery = new SeedDiscovery(spec.role(), seeds, network::dialResult, diagnosis);
+        SeedDiscovery discovery =
+                new SeedDiscovery(spec.role(), seeds, network::dialResult, diagnosis, network.clock());
         PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView);
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {

@@ -32,6 +32,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,7 +66,7 @@ public final class JGroupsMembership implements Membership {
     private static final long CLOSE_MILLIS = 1_500;
     /** Maximum time that a starting load balancer waits to join the cluster. */
     private static final long START_MILLIS = 8_000;
-    /** Interval at which a starting load balancer checks whether joining can still succeed. */
+    /** Interval at which a starting member checks whether it should go on waiting. */
     private static final long STEP_MILLIS = 50;
 
     private final MembershipSpec spec;
@@ -104,7 +106,7 @@ public final class JGroupsMembership implements Membership {
                 network.versions(),
                 network::dialResult,
                 dispatcher::reportNotFound,
-                System::nanoTime);
+                network.clock());
         this.stack = ClusterStack.build(
                 spec,
                 network,
@@ -153,31 +155,53 @@ public final class JGroupsMembership implements Membership {
     public static Membership start(
             MembershipSpec spec, @Nullable Credentials credentials, SeedProvider seeds, MembershipEvents events)
             throws MembershipException {
-        return start(spec, credentials, ProtocolVersions.OWN, seeds, events);
+        JGroupsMembership membership = open(spec, credentials, ProtocolVersions.OWN, System::nanoTime, seeds, events);
+        membership.join();
+        return membership;
     }
 
-    /** Joins the cluster with the given protocol versions, which only tests need to change. */
-    static Membership start(
+    /**
+     * The first half of {@link #start}: binds the port and builds the protocol stack.
+     *
+     * @param clock see {@link MemberNetwork#open}
+     */
+    static JGroupsMembership open(
             MembershipSpec spec,
             @Nullable Credentials credentials,
             ProtocolVersions versions,
+            LongSupplier clock,
             SeedProvider seeds,
             MembershipEvents events)
             throws MembershipException {
-        StartChecks.lookUpHostName(SafeMessages::install).ifPresent(log::warn);
+        StartChecks.lookUpHostName(SafeMessages::install, clock).ifPresent(log::warn);
         StartChecks.checkBindAddress(spec.bindAddress(), credentials != null);
         // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
         if (credentials != null && spec.role() == Role.BACKEND) {
             startThread("scrimp-rehearse", credentials::warmUp);
         }
-        MemberNetwork network = MemberNetwork.open(spec, credentials, versions);
-        JGroupsMembership membership = null;
-        boolean started = false;
+        MemberNetwork network = MemberNetwork.open(spec, credentials, versions, clock);
+        return startOrRelease(spec, () -> new JGroupsMembership(spec, seeds, events, network), network::close);
+    }
+
+    /** The second half of {@link #start}. Closes this member if it fails. */
+    void join() throws MembershipException {
+        boolean searching = startOrRelease(spec, this::joinInBackground, this::close);
+        if (searching) {
+            log.warn("starting without the cluster '{}'; still searching for it", spec.clusterName());
+        }
+    }
+
+    /**
+     * Runs a step of the start, and releases the port and threads if it fails. This includes an Error, because the
+     * caller may catch it and keep running.
+     */
+    private static <T> T startOrRelease(MembershipSpec spec, Callable<T> step, Runnable release)
+            throws MembershipException {
+        boolean succeeded = false;
         try {
-            membership = new JGroupsMembership(spec, seeds, events, network);
-            membership.joinInBackground();
-            started = true;
-            return membership;
+            T result = step.call();
+            succeeded = true;
+            return result;
         } catch (Exception e) {
             if (e instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
@@ -188,13 +212,8 @@ public final class JGroupsMembership implements Membership {
                             + spec.bindAddress().getHostAddress() + ": " + e.getMessage(),
                     e);
         } finally {
-            // Release the port and threads after any failed start. This includes an Error, because the caller may catch
-            // it and keep running.
-            if (!started) {
-                if (membership != null) {
-                    membership.close();
-                }
-                network.close();
+            if (!succeeded) {
+                release.run();
             }
         }
     }
@@ -343,28 +362,42 @@ public final class JGroupsMembership implements Membership {
         return network;
     }
 
-    private void joinInBackground() throws InterruptedException {
+    /** Returns whether this is a load balancer that must start without its cluster. */
+    private boolean joinInBackground() throws InterruptedException {
         seedReader.start();
-        startThread("scrimp-join", this::join);
-        if (spec.role() == Role.LOAD_BALANCER && !joinsSoon()) {
-            log.warn("starting without the cluster '{}'; still searching for it", spec.clusterName());
-        }
+        startThread("scrimp-join", this::keepJoining);
+        return spec.role() == Role.LOAD_BALANCER && !joinsSoon();
     }
 
     /**
      * Waits until this member has joined a cluster. Returns false on timeout, or if the cluster refuses this member.
      */
     private boolean joinsSoon() throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_MILLIS);
+        long started = network.clock().getAsLong();
         while (!awaitJoined(STEP_MILLIS)) {
             boolean refused = seedReader.seeds().addresses().stream()
                     .map(at -> network.dialResult(new InetSocketAddress(at.getIpAddress(), at.getPort())))
                     .anyMatch(result -> result.outcome().forbidsNewCluster());
-            if (refused || System.nanoTime() - deadline > 0) {
+            if (refused || millisSince(started) > START_MILLIS) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** Waits until the seeds have been read, or this member closes. Returns false on timeout. */
+    private boolean readsSeedsSoon() throws InterruptedException {
+        long started = network.clock().getAsLong();
+        while (!seedReader.awaitFirst(STEP_MILLIS) && !closing.get()) {
+            if (millisSince(started) > FIRST_SEEDS_MILLIS) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private long millisSince(long startedNanos) {
+        return TimeUnit.NANOSECONDS.toMillis(network.clock().getAsLong() - startedNanos);
     }
 
     private boolean awaitJoined(long millis) throws InterruptedException {
@@ -379,13 +412,13 @@ public final class JGroupsMembership implements Membership {
     }
 
     /** Tries to join until it succeeds or this member closes. */
-    private void join() {
+    private void keepJoining() {
         int failures = 0;
         String logged = "";
         while (!closing.get()) {
             try {
                 // Wait for the seeds first. A search without them would fail and delay joining by half a second.
-                if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
+                if (!readsSeedsSoon() && spec.role() == Role.LOAD_BALANCER) {
                     log.warn("reading the addresses of the other load balancers is slow; this load balancer is"
                             + " starting alone, and will join the others once it has read their addresses");
                 }

@@ -18,6 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
@@ -79,6 +80,7 @@ final class SeedDiscovery extends Discovery {
     private final Supplier<ResolvedSeeds> seeds;
     private final Function<InetSocketAddress, DialResult> dialResult;
     private final SeedDiagnosis diagnosis;
+    private final LongSupplier clock;
     private final Semaphore wake = new Semaphore(0);
     private final Map<IpAddress, Long> remembered = new LinkedHashMap<>();
     private volatile boolean givenUp;
@@ -92,16 +94,19 @@ final class SeedDiscovery extends Discovery {
      *
      * @param seeds supplies the most recently read seeds
      * @param dialResult returns the result of the last connection attempt to an address
+     * @param clock a time source like {@link System#nanoTime}
      */
     SeedDiscovery(
             Role role,
             Supplier<ResolvedSeeds> seeds,
             Function<InetSocketAddress, DialResult> dialResult,
-            SeedDiagnosis diagnosis) {
+            SeedDiagnosis diagnosis,
+            LongSupplier clock) {
         this.role = role;
         this.seeds = seeds;
         this.dialResult = dialResult;
         this.diagnosis = diagnosis;
+        this.clock = clock;
         setId(ClassConfigurator.getProtocolId(TCPPING.class));
         // Include all known members in discovery responses, so that members learn each other's addresses.
         returnEntireCache(true);
@@ -144,7 +149,7 @@ final class SeedDiscovery extends Discovery {
         // Keep searching until we find a cluster or are stopped. JGroups passes its join timeout here, but we do
         // not want a time limit on the search.
         long pause = PAUSE_MILLIS;
-        long started = System.nanoTime();
+        long started = clock.getAsLong();
         while (!givenUp) {
             if (role == Role.BACKEND) {
                 logSeeds();
@@ -204,7 +209,7 @@ final class SeedDiscovery extends Discovery {
      * sign of an existing cluster.
      */
     private boolean mayFound(long started) {
-        long waited = System.nanoTime() - started;
+        long waited = clock.getAsLong() - started;
         for (IpAddress target : targets()) {
             DialResult.Outcome outcome = dialResult(target).outcome();
             if (outcome.forbidsNewCluster()
@@ -256,7 +261,7 @@ final class SeedDiscovery extends Discovery {
     /** Returns the addresses of the seeds and of load balancers from the current or earlier views. */
     Collection<IpAddress> targets() {
         Set<IpAddress> targets = new LinkedHashSet<>(seeds.get().addresses());
-        long now = System.nanoTime();
+        long now = clock.getAsLong();
         synchronized (remembered) {
             remembered.values().removeIf(seen -> now - seen > REMEMBERED_NANOS);
             targets.addAll(remembered.keySet());
@@ -272,7 +277,7 @@ final class SeedDiscovery extends Discovery {
                     .map(Member::address)
                     .ifPresent(at -> loadBalancers.add(new IpAddress(at)));
         }
-        long now = System.nanoTime();
+        long now = clock.getAsLong();
         synchronized (remembered) {
             for (IpAddress address : loadBalancers) {
                 remembered.remove(address);

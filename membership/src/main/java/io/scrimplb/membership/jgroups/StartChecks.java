@@ -6,6 +6,7 @@ import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jgroups.util.Util;
 
 /** Checks the bind address and the host name of this machine before the cluster starts. */
@@ -49,12 +50,13 @@ final class StartChecks {
      * lookup can take eleven seconds if DNS is down and the name is missing from the hosts file.
      *
      * @param first a task that must run before JGroups is used
+     * @param clock a time source like {@link System#nanoTime}
      */
-    static Optional<String> lookUpHostName(Runnable first) {
-        long started = System.nanoTime();
+    static Optional<String> lookUpHostName(Runnable first, LongSupplier clock) {
+        long started = clock.getAsLong();
         first.run();
         Util.getIpStackType();
-        return hostNameWarning(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
+        return hostNameWarning(TimeUnit.NANOSECONDS.toMillis(clock.getAsLong() - started));
     }
 
     static Optional<String> hostNameWarning(long millis) {

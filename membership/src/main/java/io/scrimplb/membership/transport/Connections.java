@@ -192,7 +192,7 @@ final class Connections {
             }
         }
         open.sweep(now);
-        dials.sweep(now);
-        refusals.log();
+        dials.sweep();
+        refusals.log(now);
     }
 }

@@ -8,10 +8,11 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens TCP connections to other members and accepts their connections. Runs on the event loop. */
-record Connector(EventLoop loop, Connections connections, ConnectionFactory factory) {
+record Connector(EventLoop loop, Connections connections, ConnectionFactory factory, LongSupplier clock) {
     private static final int CONNECT_MILLIS = 3_000;
 
     /** A connection attempt that takes at least a second to fail can be retried without further delay. */
@@ -34,7 +35,7 @@ record Connector(EventLoop loop, Connections connections, ConnectionFactory fact
     }
 
     private MemberConnection connect(InetSocketAddress address, DialAttempts.Dial dial) {
-        MemberConnection connection = new MemberConnection(connections.refusals(), address);
+        MemberConnection connection = new MemberConnection(connections.refusals(), address, clock);
         dial.connection = connection;
         connections.addOutgoing(connection);
         new Bootstrap()
@@ -68,7 +69,7 @@ record Connector(EventLoop loop, Connections connections, ConnectionFactory fact
         ConnectionWriter.Waiting last = failed.writer().lastOfSeveral();
         failed.fail(DialResult.unreachable(cause));
         connections.closed(failed);
-        boolean waited = System.nanoTime() - failed.createdNanos() > WAITED_NANOS;
+        boolean waited = clock.getAsLong() - failed.createdNanos() > WAITED_NANOS;
         if (waited && last != null && dial.connection == null && !connections.closing()) {
             connect(address, dial).sendWhenOpen(last.to(), last.message());
         }
@@ -76,7 +77,7 @@ record Connector(EventLoop loop, Connections connections, ConnectionFactory fact
 
     /** Sets up a new, unauthenticated incoming connection. */
     void accepted(Channel channel) {
-        MemberConnection connection = new MemberConnection(connections.refusals(), null);
+        MemberConnection connection = new MemberConnection(connections.refusals(), null, clock);
         factory.addHandlers(channel, connection);
         connections.accepted(connection, ((InetSocketAddress) channel.remoteAddress()).getAddress());
     }

@@ -128,7 +128,8 @@ final class DialAttempts {
     }
 
     /** Removes the addresses that have not been used recently. */
-    void sweep(long now) {
+    void sweep() {
+        long now = System.nanoTime();
         for (Iterator<Map.Entry<InetSocketAddress, Dial>> entries =
                         dials.entrySet().iterator();
                 entries.hasNext(); ) {

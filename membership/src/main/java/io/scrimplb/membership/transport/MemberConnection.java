@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,12 +31,13 @@ final class MemberConnection {
     private final RefusalLog refusals;
     private final ConnectionWriter writer = new ConnectionWriter();
     private final @Nullable InetSocketAddress target;
-    private final long createdNanos = System.nanoTime();
+    private final LongSupplier clock;
+    private final long createdNanos;
     private State state = State.OPENING;
     private @Nullable Channel channel;
     private volatile @Nullable RemoteMember peer;
     private DialResult result = DialResult.UNKNOWN;
-    private long readNanos = createdNanos;
+    private long readNanos;
     private long openedNanos;
     private long closedNanos;
     private boolean orderly;
@@ -44,10 +46,14 @@ final class MemberConnection {
      * Creates a connection that is not open yet.
      *
      * @param target the address that this member dials; null for an incoming connection
+     * @param clock see {@link MemberNetwork#open}
      */
-    MemberConnection(RefusalLog refusals, @Nullable InetSocketAddress target) {
+    MemberConnection(RefusalLog refusals, @Nullable InetSocketAddress target, LongSupplier clock) {
         this.refusals = refusals;
         this.target = target;
+        this.clock = clock;
+        this.createdNanos = clock.getAsLong();
+        this.readNanos = createdNanos;
     }
 
     /** Returns the dialled address, or null for an incoming connection. */
@@ -62,10 +68,10 @@ final class MemberConnection {
 
     /** Records that data was received. */
     void markRead() {
-        readNanos = System.nanoTime();
+        readNanos = clock.getAsLong();
     }
 
-    /** Returns the {@link System#nanoTime} at which data was last received. */
+    /** Returns the time at which data was last received. */
     long readNanos() {
         return readNanos;
     }
@@ -105,7 +111,12 @@ final class MemberConnection {
         return createdNanos;
     }
 
-    /** Returns when the connection opened, or 0 if it never did. */
+    /** Returns whether the connection is open, or was open before it closed. */
+    boolean hasOpened() {
+        return peer != null;
+    }
+
+    /** Returns when the connection opened. Valid only if it {@linkplain #hasOpened has opened}. */
     long openedNanos() {
         return openedNanos;
     }
@@ -151,7 +162,7 @@ final class MemberConnection {
         peer = member;
         state = State.OPEN;
         result = DialResult.of(DialResult.Outcome.MEMBER);
-        openedNanos = System.nanoTime();
+        openedNanos = clock.getAsLong();
     }
 
     /** Tells the peer why it is refused, and closes the connection. */
@@ -293,7 +304,7 @@ final class MemberConnection {
     private void ended() {
         if (state != State.CLOSED) {
             state = State.CLOSED;
-            closedNanos = System.nanoTime();
+            closedNanos = clock.getAsLong();
             writer.dropWaiting();
         }
     }

@@ -14,6 +14,7 @@ import io.scrimplb.membership.trust.Credentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jgroups.Address;
 import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,7 @@ public final class MemberNetwork implements AutoCloseable {
     private static final long LOOP_END_MILLIS = 5_000;
 
     private final ProtocolVersions versions;
+    private final LongSupplier clock;
     private final ClusterEventLoops group;
     private final EventLoop loop;
     private final TlsHandshakes handshakes;
@@ -66,9 +69,14 @@ public final class MemberNetwork implements AutoCloseable {
     private boolean alone;
 
     private MemberNetwork(
-            MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, ClusterEventLoops group)
+            MembershipSpec spec,
+            @Nullable Credentials credentials,
+            ProtocolVersions versions,
+            LongSupplier clock,
+            ClusterEventLoops group)
             throws MembershipException {
         this.versions = versions;
+        this.clock = clock;
         this.group = group;
         this.loop = group.next();
         this.handshakes = new TlsHandshakes(credentials);
@@ -87,7 +95,7 @@ public final class MemberNetwork implements AutoCloseable {
                 credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
         JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC());
         ConnectionFactory factory = new ConnectionFactory(connections, policy, handshakes, trust, tunnels);
-        this.connector = new Connector(loop, connections, factory);
+        this.connector = new Connector(loop, connections, factory, clock);
         // Start accepting only now, because connections need all the fields above.
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
@@ -99,13 +107,18 @@ public final class MemberNetwork implements AutoCloseable {
      * connections to monitor.
      */
     private void scheduleSweeps(boolean isAlone) {
-        long millis = SWEEP_MILLIS * (isAlone ? watch.sweepsPerCheckWhenAlone() : 1);
+        alone = isAlone;
+        long millis = sweepInterval().toMillis();
         Future<?> previous = sweeps;
         sweeps = loop.scheduleWithFixedDelay(this::sweep, millis, millis, TimeUnit.MILLISECONDS);
-        alone = isAlone;
         if (previous != null) {
             previous.cancel(false);
         }
+    }
+
+    /** Returns the current interval between two sweeps. Must be called on the event loop. */
+    Duration sweepInterval() {
+        return Duration.ofMillis(SWEEP_MILLIS * (alone ? watch.sweepsPerCheckWhenAlone() : 1));
     }
 
     private void resumeSweeps() {
@@ -114,9 +127,10 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    private void sweep() {
+    /** Runs the periodic checks. Must be called on the event loop. */
+    void sweep() {
         try {
-            long now = System.nanoTime();
+            long now = clock.getAsLong();
             connections.sweep(now);
             trust.ifPresent(monitor -> monitor.sweep(now));
             boolean isAlone = !afterSweep.getAsBoolean()
@@ -149,7 +163,7 @@ public final class MemberNetwork implements AutoCloseable {
     /** Closes a member's connection if nothing has arrived on it for {@code millis}. Must be called on the event loop. */
     public void closeIfSilent(Address member, long millis) {
         MemberConnection connection = connectionWith(member);
-        if (connection != null && System.nanoTime() - connection.readNanos() > TimeUnit.MILLISECONDS.toNanos(millis)) {
+        if (connection != null && clock.getAsLong() - connection.readNanos() > TimeUnit.MILLISECONDS.toNanos(millis)) {
             connection.closeOrderly();
         }
     }
@@ -184,15 +198,18 @@ public final class MemberNetwork implements AutoCloseable {
      *
      * @param credentials null for a cluster without a secret
      * @param versions the protocol versions that this program supports
+     * @param clock a time source like {@link System#nanoTime}, on which the time limits for other members run out.
+     *     Retries and periodic checks do not use it
      * @throws MembershipException if the address does not belong to this machine, or no port is free
      */
-    public static MemberNetwork open(MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions)
+    public static MemberNetwork open(
+            MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, LongSupplier clock)
             throws MembershipException {
         ClusterEventLoops group =
                 new ClusterEventLoops(1, new DefaultThreadFactory("scrimp-cluster", true), NioIoHandler.newFactory());
         boolean opened = false;
         try {
-            MemberNetwork network = new MemberNetwork(spec, credentials, versions, group);
+            MemberNetwork network = new MemberNetwork(spec, credentials, versions, clock, group);
             opened = true;
             return network;
         } finally {
@@ -235,6 +252,11 @@ public final class MemberNetwork implements AutoCloseable {
             return DialResult.of(DialResult.Outcome.ITSELF);
         }
         return connections.dials().result(at);
+    }
+
+    /** Returns the clock that was passed to {@link #open}. */
+    public LongSupplier clock() {
+        return clock;
     }
 
     /** Returns the protocol versions that this program supports. */

@@ -79,7 +79,7 @@ final class OpenConnections {
 
     /** Removes a connection that ended. Returns whether it was the last open one with its member. */
     boolean remove(MemberConnection connection) {
-        if (connection.openedNanos() == 0) {
+        if (!connection.hasOpened()) {
             return false;
         }
         UUID member = connection.peer().id();

@@ -48,8 +48,7 @@ final class RefusalLog {
     }
 
     /** Logs a summary of the newly refused connections, at most once a minute. */
-    void log() {
-        long now = System.nanoTime();
+    void log(long now) {
         long fresh = count.sum() - logged;
         Long before = loggedNanos;
         if (fresh == 0 || before != null && now - before < INTERVAL_NANOS) {

@@ -5,13 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.MemberDocument;
-import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.Crash;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.membership.transport.StoppedClock;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
@@ -27,10 +29,19 @@ import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
+import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.ByteArrayDataOutputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInfo;
 
-/** Base class: a cluster on the loopback interface in this process, closed after each test. */
+/**
+ * Base class: a cluster on the loopback interface in this process, closed after each test.
+ *
+ * <p>Members wait for each other without a limit: their {@link #clock} stands still, and a member is removed for its
+ * silence only if the test has closed it, crashed it or {@linkplain #mayBeLost allowed it}. A test of a part of {@code
+ * .ci/full} gets the real time limits instead.
+ */
 abstract class ClusterTest {
     /** Members repeat their queries about once a minute, which can hide a bug, so {@code .ci/full} waits at most a minute. */
     static final Duration LIMIT = Duration.ofMillis(Patience.onQuietMachine(60_000));
@@ -45,18 +56,46 @@ abstract class ClusterTest {
             return membership.view().members().size();
         }
 
-        /** Disappears without a goodbye, like a killed process. */
-        void crash() {
-            try {
-                Crash.of(membership.network());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+        ProtocolStack stack() {
+            return membership.channel().getProtocolStack();
         }
     }
 
     final TestSeeds seeds = new TestSeeds();
+    final StoppedClock clock = new StoppedClock();
     private final List<Node> nodes = new CopyOnWriteArrayList<>();
+    private final Set<Node> losable = ConcurrentHashMap.newKeySet();
+    private boolean realTime;
+
+    @BeforeEach
+    void chooseTimeLimits(TestInfo test) {
+        realTime = test.getTags().stream().anyMatch(tag -> !tag.equals(Part.SLOW));
+    }
+
+    /** Lets the other members remove these members when they are silent. */
+    void mayBeLost(Node... silent) {
+        losable.addAll(List.of(silent));
+    }
+
+    /** Makes a member disappear without a goodbye, like a killed process. */
+    void crash(Node node) throws InterruptedException {
+        mayBeLost(node);
+        crashWithoutBeingLost(node);
+    }
+
+    /** Like {@link #crash}, but the member stays a suspect until the test calls {@link #mayBeLost}. */
+    static void crashWithoutBeingLost(Node node) throws InterruptedException {
+        // Nobody will answer its goodbye at the end of the test.
+        node.stack().<GMS>findProtocol(GMS.class).setLeaveTimeout(1);
+        Crash.of(node.membership().network());
+    }
+
+    private boolean mustStay(Address member) {
+        return nodes.stream()
+                .filter(node -> node.membership().network().address().equals(member))
+                .anyMatch(node ->
+                        !losable.contains(node) && !node.membership().channel().isClosed());
+    }
 
     /** Backends leave first. A member that leaves together with its coordinator waits a second for an answer. */
     @AfterEach
@@ -90,23 +129,32 @@ abstract class ClusterTest {
         return start(spec(Role.BACKEND, name));
     }
 
-    Node start(MembershipSpec spec) throws MembershipException {
+    Node start(MembershipSpec spec) throws Exception {
         return start(spec, null);
     }
 
     /**
      * @param credentials null for none
      */
-    Node start(MembershipSpec spec, Credentials credentials) throws MembershipException {
+    Node start(MembershipSpec spec, Credentials credentials) throws Exception {
         return start(spec, credentials, ProtocolVersions.OWN, seeds);
     }
 
     Node start(MembershipSpec spec, Credentials credentials, ProtocolVersions versions, SeedProvider source)
-            throws MembershipException {
+            throws Exception {
         RecordedEvents told = new RecordedEvents();
-        Node node =
-                new Node((JGroupsMembership) JGroupsMembership.start(spec, credentials, versions, source, told), told);
+        Node node = new Node(
+                JGroupsMembership.open(spec, credentials, versions, realTime ? System::nanoTime : clock, source, told),
+                told);
         nodes.add(node);
+        if (!realTime) {
+            node.stack()
+                    .insertProtocol(
+                            new SuspicionFilter(this::mustStay), ProtocolStack.Position.ABOVE, FailureDetector.class);
+            // A load balancer would create a second cluster if the coordinator answered too slowly.
+            node.stack().<GMS>findProtocol(GMS.class).setMaxJoinAttempts(0);
+        }
+        node.membership().join();
         return node;
     }
 
@@ -126,14 +174,12 @@ abstract class ClusterTest {
         for (Node node : nodes) {
             await(node.membership().view().self().name() + " sees " + count)
                     .atMost(LIMIT)
-                    .pollInterval(Duration.ofMillis(5))
                     .until(() -> node.members() == count);
         }
     }
 
     static void awaitAnnounced(Node loadBalancer, Node backend, MemberDocument announcement) {
         await().atMost(LIMIT)
-                .pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
                         .isEqualTo(announcement));
     }

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jgroups.protocols.DISCARD;
-import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,12 +42,11 @@ class DisruptionTest extends ClusterTest {
         Node backend = backend("web-1");
         Node other = backend("web-2");
         awaitMembers(3, lb, backend, other);
-        // On a busy machine, a short suspicion is over before it is published.
-        VERIFY_SUSPECT2 verification =
-                lb.membership().channel().getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
-        verification.setTimeout(3_000);
 
-        backend.crash();
+        crashWithoutBeingLost(backend);
+        await().until(() -> lb.membership().view().suspected().contains(backend.id()));
+        mayBeLost(backend);
+
         awaitMembers(2, lb, other);
 
         assertThat(lb.told().suspicionsSeen()).isPositive();
@@ -58,7 +56,8 @@ class DisruptionTest extends ClusterTest {
                 .satisfies(view -> assertThat(view.suspected())
                         .as("suspected until it is removed")
                         .containsExactly(backend.id()));
-        assertThat(lb.membership().view().suspected()).isEmpty();
+        await().untilAsserted(
+                        () -> assertThat(lb.membership().view().suspected()).isEmpty());
     }
 
     @Test
@@ -95,7 +94,7 @@ class DisruptionTest extends ClusterTest {
         Node backend = backend("web-1");
         backend.membership().announce(announcement(1, "blog"));
         awaitMembers(2, old, backend);
-        old.crash();
+        crash(old);
         awaitMembers(1, backend);
         seeds.broken = true;
 
@@ -105,6 +104,7 @@ class DisruptionTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void partitionsMergeAndKnowAllApplicationsAgain() throws Exception {
         partitionAndMerge();
     }
@@ -126,6 +126,7 @@ class DisruptionTest extends ClusterTest {
         awaitMembers(4, lb1, lb2, web1, web2);
         awaitAnnounced(lb1, web2, announcement(1, "shop"));
 
+        mayBeLost(lb1, lb2, web1, web2);
         List<DISCARD> walls = new ArrayList<>();
         walls.addAll(wall(List.of(lb1, web1), List.of(lb2, web2)));
         walls.addAll(wall(List.of(lb2, web2), List.of(lb1, web1)));
@@ -142,9 +143,9 @@ class DisruptionTest extends ClusterTest {
         awaitAnnounced(lb2, web1, announcement(1, "blog"));
         long millis = (System.nanoTime() - started) / 1_000_000;
         System.out.println("healed to known again: " + millis + " ms");
-        assertThat(lb1.membership().view().members())
+        await().untilAsserted(() -> assertThat(lb1.membership().view().members())
                 .extracting(m -> m.role())
-                .containsExactly(Role.LOAD_BALANCER, Role.LOAD_BALANCER, Role.BACKEND, Role.BACKEND);
+                .containsExactly(Role.LOAD_BALANCER, Role.LOAD_BALANCER, Role.BACKEND, Role.BACKEND));
         return Duration.ofMillis(millis);
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -35,7 +36,7 @@ class FactsAndReportsTest extends ClusterTest {
 
     private Credentials token() {
         return Credentials.of(
-                JoinToken.create(secret, Role.BACKEND, LIMITS, Instant.now().plusSeconds(600)));
+                JoinToken.create(secret, Role.BACKEND, LIMITS, Instant.now().plus(NEVER)));
     }
 
     private Node loadBalancer(String name, boolean secured) throws Exception {
@@ -79,11 +80,14 @@ class FactsAndReportsTest extends ClusterTest {
         announceAfterAllAnswers(lb, web, announcement(1, "blog"));
 
         lb.membership().report(web.id(), List.of("application blog: its domain is another's"));
-        await().untilAsserted(() ->
-                assertThat(web.told().reports).containsExactly("lb: [application blog: its domain is another's]"));
+        // A report is repeated about once a minute.
+        await().untilAsserted(() -> assertThat(web.told().reports.stream().distinct())
+                .containsExactly("lb: [application blog: its domain is another's]"));
         lb.membership().report(web.id(), List.of());
 
-        await().untilAsserted(() -> assertThat(web.told().reports).hasSize(2).endsWith("lb: []"));
+        await().untilAsserted(() -> assertThat(web.told().reports.stream().distinct())
+                .hasSize(2)
+                .endsWith("lb: []"));
         assertThat(other.told().reports).isEmpty();
     }
 

@@ -67,20 +67,21 @@ class FaultTest extends ClusterTest {
     @Test
     void backendWhoseJoinIsRefusedTriesAgain() throws Exception {
         Node lb = loadBalancer("lb");
-        AtomicBoolean refused = new AtomicBoolean();
+        AtomicBoolean refusing = new AtomicBoolean(true);
         lb.membership()
                 .channel()
                 .getProtocolStack()
-                .insertProtocol(new RefusesOnce(refused), ProtocolStack.Position.BELOW, GMS.class);
+                .insertProtocol(new RefusesJoins(refusing), ProtocolStack.Position.BELOW, GMS.class);
 
         Node backend = backend("web-1");
         backend.membership().announce(announcement(1, "blog"));
 
+        // The backend ignores a refusal that arrives after it has repeated its request.
+        await().until(() -> !backend.told().troubles.isEmpty());
+        refusing.set(false);
+
         awaitAnnounced(lb, backend, announcement(1, "blog"));
-        assertThat(refused).isTrue();
         assertThat(backend.told().troubles)
-                // On a busy machine, the first search may time out before the load balancer answers.
-                .filteredOn(trouble -> !trouble.contains("no answer"))
                 .containsExactly("joining the cluster 'test' failed, trying again: not today");
     }
 
@@ -100,18 +101,18 @@ class FaultTest extends ClusterTest {
         await().ignoreException(BindException.class).untilAsserted(() -> new ServerSocket(port, 1, loopback).close());
     }
 
-    /** Refuses the first join. */
-    private static final class RefusesOnce extends Protocol {
-        private final AtomicBoolean refused;
+    /** Refuses joins while it is told to. */
+    private static final class RefusesJoins extends Protocol {
+        private final AtomicBoolean refusing;
 
-        RefusesOnce(AtomicBoolean refused) {
-            this.refused = refused;
+        RefusesJoins(AtomicBoolean refusing) {
+            this.refusing = refusing;
         }
 
         @Override
         public Object down(Message message) {
             GMS.GmsHeader header = message.getHeader(ClassConfigurator.getProtocolId(GMS.class));
-            if (header != null && header.getType() == GMS.GmsHeader.JOIN_RSP && refused.compareAndSet(false, true)) {
+            if (header != null && header.getType() == GMS.GmsHeader.JOIN_RSP && refusing.get()) {
                 message.setArray(GMS.marshal(new JoinRsp("not today")));
             }
             return super.down(message);

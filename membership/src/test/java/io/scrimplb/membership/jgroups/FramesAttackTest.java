@@ -127,6 +127,7 @@ class FramesAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Part.SLOW)
     void malformedControlFramesCloseTheConnection(boolean secured) throws Exception {
         cluster(secured);
         String id = UUID.randomUUID().toString();

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,6 +8,9 @@ import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -79,8 +83,28 @@ class JoinTest extends ClusterTest {
         CompletableFuture<Node> two = async("lb-2");
 
         awaitMembers(2, one.get(), two.get());
-        assertThat(one.get().membership().view().members())
-                .isEqualTo(two.get().membership().view().members());
+        await().untilAsserted(() -> assertThat(one.get().membership().view().members())
+                .isEqualTo(two.get().membership().view().members()));
+    }
+
+    @Test
+    void loadBalancerWaitsFiveSecondsForASilentSeedAndThenFoundsACluster() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            silent.setSoTimeout(PATIENCE_MILLIS);
+            seeds.publish((InetSocketAddress) silent.getLocalSocketAddress());
+            CompletableFuture<Node> lb = async("lb");
+            try (Socket dialled = silent.accept()) {
+                dialled.setSoTimeout(PATIENCE_MILLIS);
+                assertThat(dialled.getInputStream().read()).as("its hello").isNotNegative();
+
+                clock.advance(Duration.ofMillis(4_999));
+                await().during(Duration.ofMillis(100)).until(() -> !lb.isDone());
+                clock.advance(Duration.ofMillis(1));
+
+                await().until(lb::isDone);
+                assertThat(lb.get().membership().joined()).isTrue();
+            }
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -62,7 +63,7 @@ class MisconfigurationTest extends ClusterTest {
                 ClusterSecret.generate(),
                 Role.BACKEND,
                 Claims.UNLIMITED,
-                Instant.now().plusSeconds(60)));
+                Instant.now().plus(NEVER)));
 
         List<Kept> kept = List.of(
                 backend(

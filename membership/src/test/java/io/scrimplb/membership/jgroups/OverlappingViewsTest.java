@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -275,7 +276,7 @@ class OverlappingViewsTest extends ClusterTest {
                 proof == Proof.SECRET
                         ? TestCredentials.of(secret)
                         : Credentials.of(JoinToken.create(
-                                secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(600))));
+                                secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER))));
     }
 
     /** A view with what its members have sent so far, as a merge makes it. */

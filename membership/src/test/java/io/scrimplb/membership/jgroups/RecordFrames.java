@@ -79,7 +79,7 @@ class RecordFrames extends ClusterTest {
             web1.membership().announce(announcement(i, "blog-" + i));
             awaitAnnounced(lb2, web1, announcement(i, "blog-" + i));
         }
-        web2.crash();
+        crash(web2);
         awaitMembers(3, lb1, lb2, web1);
         Awaitility.await().pollDelay(Duration.ofSeconds(15)).until(() -> true);
         web1.membership().close();

@@ -56,6 +56,7 @@ class ReplayAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void repeatedAndReorderedFramesChangeNothing() throws Exception {
         cluster(false);
         try (Relay relay = new Relay(port(lb1), Relay::twiceAndInDisorder)) {
@@ -80,6 +81,7 @@ class ReplayAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void repeatedAndReorderedMessagesWithASecretChangeNothing() throws Exception {
         cluster(true);
         Node victim = start(spec(Role.BACKEND, "victim"), credentials());

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -72,10 +73,11 @@ class SecuredClusterTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void backendWithATokenJoinsWithItsClaimsAndStaysAfterTheTokenExpired() throws Exception {
         Node lb = loadBalancer("lb", secret, null);
         JoinToken token =
-                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60));
+                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER));
         Credentials credentials = Credentials.of(token);
         Node backend = start(spec(Role.BACKEND, "web-1"), credentials);
         Node trusted = start(spec(Role.BACKEND, "web-2"), TestCredentials.of(secret));
@@ -91,7 +93,7 @@ class SecuredClusterTest extends ClusterTest {
 
         backend.membership().announce(announcement(1, "blog"));
         awaitAnnounced(lb, backend, announcement(1, "blog"));
-        lb.crash();
+        crash(lb);
         awaitMembers(1, backend, trusted);
         seeds.clear();
         Node fresh = loadBalancer("lb", secret, null);
@@ -108,10 +110,11 @@ class SecuredClusterTest extends ClusterTest {
         Node older = start(spec(Role.BACKEND, "web-1"), TestCredentials.of(secret));
         awaitMembers(2, lb, older);
         JoinToken token =
-                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(600));
+                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER));
         Node revoked = start(spec(Role.BACKEND, "web-2"), Credentials.of(token));
         awaitMembers(3, lb, older, revoked);
 
+        mayBeLost(revoked);
         own.setRevocationCheck(token.credential().id()::equals);
 
         awaitMembers(2, lb, older);
@@ -119,16 +122,17 @@ class SecuredClusterTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void backendsWithTokensRejoinARestartedLoadBalancer() throws Exception {
         Node lb = loadBalancer("lb", secret, null);
         JoinToken token =
-                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60));
+                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER));
         Node one = start(spec(Role.BACKEND, "web-1"), Credentials.of(token));
         Node two = start(spec(Role.BACKEND, "web-2"), Credentials.of(token));
         awaitMembers(3, lb, one, two);
         one.membership().announce(announcement(1, "blog"));
         awaitAnnounced(lb, one, announcement(1, "blog"));
-        lb.crash();
+        crash(lb);
         awaitMembers(1, one, two);
         seeds.clear();
 
@@ -146,7 +150,7 @@ class SecuredClusterTest extends ClusterTest {
     void signedCertificateIsAcceptedAfterTheTokenExpired() throws Exception {
         Node lb = loadBalancer("lb", secret, null);
         Credentials joined = Credentials.of(
-                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60)));
+                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER)));
         Node backend = start(spec(Role.BACKEND, "web-1"), joined);
         awaitMembers(2, lb, backend);
         Credentials late = Credentials.of(
@@ -163,12 +167,13 @@ class SecuredClusterTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void secretCanBeChangedOneMemberAfterTheOther() throws Exception {
         ClusterSecret next = ClusterSecret.generate();
         Node lb = loadBalancer("lb-old", secret, null);
         Node old = start(spec(Role.BACKEND, "old"), TestCredentials.of(secret));
         Credentials token = Credentials.of(
-                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plusSeconds(60)));
+                JoinToken.create(secret, Role.BACKEND, BLOGS, Instant.now().plus(NEVER)));
         Node limited = start(spec(Role.BACKEND, "limited"), token);
         awaitMembers(3, lb, old, limited);
 
@@ -187,6 +192,7 @@ class SecuredClusterTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void twoLoadBalancersStartedTogetherWithoutSeedsFormOneCluster() throws Exception {
         startSeparatelyAndMerge();
     }

@@ -17,6 +17,7 @@ class SuspicionTest extends ClusterTest {
     void suspicionEndsWithTheNextMessageOfTheSuspect() throws Exception {
         Node lb = patientLoadBalancer();
         Node backend = backend("web-1");
+        mayBeLost(backend);
         awaitMembers(2, lb, backend);
 
         // Repeated, because a message of the suspect may end the suspicion before the event.
@@ -33,6 +34,7 @@ class SuspicionTest extends ClusterTest {
     void concurrentSuspicionsAllEnd() throws Exception {
         Node lb = patientLoadBalancer();
         Node backend = backend("web-1");
+        mayBeLost(backend);
         awaitMembers(2, lb, backend);
 
         List<Thread> threads = new ArrayList<>();

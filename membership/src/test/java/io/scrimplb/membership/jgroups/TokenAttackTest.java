@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
@@ -13,6 +15,7 @@ import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.TestCredentials;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -52,6 +55,7 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.MergeId;
 import org.jgroups.util.Util;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A backend with a join token that tries to exceed its rights. */
@@ -64,7 +68,7 @@ class TokenAttackTest extends AttackTest {
     void start() throws Exception {
         cluster(true);
         token = Credentials.of(JoinToken.create(
-                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plusSeconds(600)));
+                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(NEVER)));
     }
 
     private static Address of(Node node) {
@@ -114,6 +118,7 @@ class TokenAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void memberWithATokenCannotCoordinateOrRemoveOthers() throws Exception {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);
@@ -169,6 +174,7 @@ class TokenAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void backendCannotBringALoadBalancerIntoTheViewByAMerge() throws Exception {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);
@@ -203,6 +209,7 @@ class TokenAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void nobodyConnectsToTheAddressThatABackendAdvertises() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (ServerSocketChannel victim = ServerSocketChannel.open().bind(new InetSocketAddress(loopback, 0))) {
@@ -220,7 +227,7 @@ class TokenAttackTest extends AttackTest {
                     token);
             awaitMembers(5, lb1, lb2, web1, web2, hostile);
 
-            hostile.crash();
+            crash(hostile);
 
             awaitMembers(4, lb1, lb2, web1, web2);
             assertThat(victim.accept()).isNull();
@@ -247,7 +254,7 @@ class TokenAttackTest extends AttackTest {
     void memberOfTheViewIsDialledAtTheAddressInTheView() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (var real = new ServerSocket(0, 1, loopback)) {
-            real.setSoTimeout(10_000);
+            real.setSoTimeout(PATIENCE_MILLIS);
             UUID id = UUID.randomUUID();
             Address viewed = MemberAddress.create(
                     id, Role.LOAD_BALANCER, "lb-3", new InetSocketAddress(loopback, real.getLocalPort()));
@@ -278,6 +285,7 @@ class TokenAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void messagesInAnotherMembersNameCloseTheConnection() throws Exception {
         short verify = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
         VERIFY_SUSPECT2.VerifyHeader alive = new VERIFY_SUSPECT2.VerifyHeader();
@@ -305,6 +313,7 @@ class TokenAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void memberWithATokenIsNotBelievedAboutOthers() throws Exception {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);

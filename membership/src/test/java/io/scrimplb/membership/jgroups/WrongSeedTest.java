@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.RefusingAddress;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /** A backend whose seeds lead nowhere. */
 class WrongSeedTest extends ClusterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+    private static final Duration GRACE_PERIOD = Duration.ofNanos(SeedDiagnosis.GRACE_PERIOD_NANOS);
 
     @Test
     void eachSeedsProblemIsLoggedOnceAndTheWorkingSeedIsUsed() throws Exception {
@@ -29,6 +31,9 @@ class WrongSeedTest extends ClusterTest {
         try (log) {
             backend = backend("web-1");
             seeds.publish(backend.membership());
+            // Only the other cluster is reported at once.
+            await().until(() -> backend.told().troubles.size() == 1);
+            clock.advance(GRACE_PERIOD);
             await().until(() -> backend.told().troubles.size() == 4);
         }
 
@@ -46,14 +51,20 @@ class WrongSeedTest extends ClusterTest {
                 .isNotEmpty();
         assertThat(log.lines("the provider lists no addresses yet")).isEmpty();
 
-        Node lb = loadBalancer("lb");
+        Node lb = start(spec(Role.LOAD_BALANCER, "lb"), null, ProtocolVersions.OWN, new TestSeeds());
+        seeds.publish(lb.membership());
         awaitMembers(2, lb, backend);
-        assertThat(backend.told().troubles).hasSize(4);
+        assertThat(backend.told().troubles)
+                // The grace period is over, so the new seed is reported if its handshake outlasts a search.
+                .filteredOn(line -> !line.contains(":" + lb.membership().network().advertised().getPort() + ": no answer"))
+                .hasSize(4);
     }
 
     @Test
     void aMemberThatReachesItselfThroughAnotherAddressReportsNoRefusal() throws Exception {
+        seeds.publish(new Seed("lb.invalid", 9999, null));
         Node backend = backend("web-1");
+        passTimeUntilAProblemIsReported(backend);
         try (Relay nat = new Relay(backend.membership().view().self().address(), Relay::asItIs)) {
             seeds.publish(nat.address());
             await().until(() ->
@@ -69,8 +80,7 @@ class WrongSeedTest extends ClusterTest {
         seeds.publish(new Seed("two.invalid", 9999, null));
         Node backend = backend("web-1");
 
-        await().until(() -> !backend.told().troubles.isEmpty());
-
+        passTimeUntilAProblemIsReported(backend);
         assertThat(backend.told().troubles)
                 .singleElement()
                 .asString()
@@ -100,8 +110,7 @@ class WrongSeedTest extends ClusterTest {
             lb = start(spec(Role.LOAD_BALANCER, "lb"));
         }
 
-        assertThat(log.lines("WARN"))
-                .allMatch(line -> line.contains("reading the addresses of the other load balancers is slow"));
+        assertThat(log.lines("WARN")).isEmpty();
         await().during(Duration.ofMillis(100)).until(() -> lb.told().troubles.isEmpty());
     }
 
@@ -126,5 +135,13 @@ class WrongSeedTest extends ClusterTest {
 
         Node lb = loadBalancer("lb");
         awaitMembers(2, lb, backend);
+    }
+
+    /** The grace period begins with the first failed search, which a test cannot see. */
+    private void passTimeUntilAProblemIsReported(Node node) {
+        await().until(() -> {
+            clock.advance(GRACE_PERIOD);
+            return !node.told().troubles.isEmpty();
+        });
     }
 }

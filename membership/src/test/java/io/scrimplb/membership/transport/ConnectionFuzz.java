@@ -44,7 +44,8 @@ public final class ConnectionFuzz {
                     new MembershipSpec(
                             "test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
                     credentials,
-                    ProtocolVersions.OWN);
+                    ProtocolVersions.OWN,
+                    new StoppedClock());
         } catch (MembershipException e) {
             throw new IllegalStateException(e);
         }

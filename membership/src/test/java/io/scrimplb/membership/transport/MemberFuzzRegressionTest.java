@@ -2,10 +2,12 @@ package io.scrimplb.membership.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -23,6 +25,7 @@ final class MemberFuzzRegressionTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag(Part.SLOW)
     void changedSeedsDoNoHarm(MemberFuzzTarget target) {
         Random random = new Random(20261126);
         List<byte[]> seeds = target.seeds();

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.MembershipSpec;
@@ -8,6 +9,8 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.TestCredentials;
 import io.scrimplb.testing.Part;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,10 +18,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ProtocolDetectorTest {
     static MemberNetwork network(boolean secured) throws Exception {
+        return network(secured, new StoppedClock());
+    }
+
+    private static MemberNetwork network(boolean secured, LongSupplier clock) throws Exception {
         return MemberNetwork.open(
                 new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
                 secured ? TestCredentials.of(ClusterSecret.generate()) : null,
-                ProtocolVersions.OWN);
+                ProtocolVersions.OWN,
+                clock);
     }
 
     @ParameterizedTest
@@ -34,6 +42,26 @@ class ProtocolDetectorTest {
                 }
             }
             assertThat(network.refusedConnections()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void silentConnectionIsClosedAfterFiveSeconds() throws Exception {
+        StoppedClock clock = new StoppedClock();
+        try (MemberNetwork network = network(true, clock);
+                RawPeer silent = RawPeer.plain(network.advertised());
+                RawPeer later = RawPeer.plain(network.advertised())) {
+            // Connections are accepted in order, so this refusal shows that the time of the first one is running.
+            later.bytes((byte) 0);
+            assertThat(later.refusal()).isEqualTo("secret-wanted");
+
+            clock.advance(Duration.ofSeconds(5));
+            network.loop().submit(network::sweep).get();
+            assertThat(network.refusedConnections()).isEqualTo(1);
+
+            clock.advance(Duration.ofMillis(1));
+            assertThat(silent.closes(PATIENCE_MILLIS)).isTrue();
+            assertThat(network.refusedConnections()).isEqualTo(2);
         }
     }
 

@@ -49,11 +49,14 @@ public final class RawPeer implements AutoCloseable {
                     .group(GROUP)
                     .channel(NioSocketChannel.class)
                     .option(ChannelOption.TCP_NODELAY, true)
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
                     .handler(new ChannelInitializer<Channel>() {
                         @Override
                         protected void initChannel(Channel made) {
                             if (engine != null) {
-                                made.pipeline().addLast(new SslHandler(engine));
+                                SslHandler tls = new SslHandler(engine);
+                                tls.setHandshakeTimeoutMillis(0);
+                                made.pipeline().addLast(tls);
                             }
                             made.pipeline().addLast(new LengthFieldBasedFrameDecoder(MAX_FRAME, 0, 4, 0, 4));
                             made.pipeline().addLast(new Received());
@@ -207,10 +210,7 @@ public final class RawPeer implements AutoCloseable {
         return channel.isActive();
     }
 
-    /**
-     * Like {@link #closes}, but the limit applies only in {@code .ci/full}. In the gate a timer of the member may be what
-     * closes the connection, so also check the refusal or a counter.
-     */
+    /** Like {@link #closes}, but the limit applies only in {@code .ci/full}. */
     public boolean closesPromptly(int millis) throws InterruptedException {
         return closes(Patience.onQuietMachine(millis));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.testing.CapturedLog;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class RefusalLogTest {
@@ -14,15 +15,15 @@ class RefusalLogTest {
         RefusalLog log = new RefusalLog();
 
         List<String> lines = lines(() -> {
-            log.log();
+            log.log(0);
             for (int i = 0; i < 1_000; i++) {
                 log.refused(stranger, "the peer does not use the cluster protocol");
             }
             log.refused(null, "too many at a time");
-            log.log();
+            log.log(0);
             log.refused(stranger, "again");
-            log.log();
-            log.log();
+            log.log(0);
+            log.log(TimeUnit.SECONDS.toNanos(59));
         });
 
         assertThat(lines)
@@ -37,7 +38,7 @@ class RefusalLogTest {
         RefusalLog log = new RefusalLog();
         List<String> lines = lines(() -> {
             log.refused(null, "too many at a time");
-            log.log();
+            log.log(0);
         });
         assertThat(lines)
                 .singleElement()

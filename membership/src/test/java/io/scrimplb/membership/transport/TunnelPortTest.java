@@ -1,6 +1,9 @@
 package io.scrimplb.membership.transport;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -8,6 +11,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -23,13 +27,18 @@ import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.TestCredentials;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -48,12 +57,12 @@ final class TunnelPortTest {
 
     private Credentials token() {
         return Credentials.of(JoinToken.create(
-                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plusSeconds(600)));
+                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(NEVER)));
     }
 
     private MemberNetwork member(Role role, Credentials credentials) throws Exception {
         MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
-        MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN);
+        MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
         networks.add(network);
         return network;
     }
@@ -75,6 +84,7 @@ final class TunnelPortTest {
         new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -100,7 +110,7 @@ final class TunnelPortTest {
                     }
                 })
                 .connect(to.advertised());
-        return got.get();
+        return got.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     @Test
@@ -110,19 +120,37 @@ final class TunnelPortTest {
         assertThat(dial(backend, accepting(TestCredentials.of(secret)))).isEqualTo(MemberAddress.id(backend.address()));
     }
 
-    /** The sweep closes the tunnels of revoked members. A member that is alone needs at least 10 seconds for six. */
+    /** The sweep closes the tunnels of revoked members, and runs rarely while a member is alone. */
     @Test
     void aTunnelWithoutAClusterConnectionIsCheckedAtTheUsualRate() throws Exception {
         MemberNetwork loadBalancer = accepting(TestCredentials.of(secret));
         dial(member(Role.BACKEND, token()), loadBalancer);
-        CountDownLatch sweeps = new CountDownLatch(6);
 
-        loadBalancer.onSweep(() -> {
-            sweeps.countDown();
+        loadBalancer.loop().submit(loadBalancer::sweep).get();
+
+        assertThat(loadBalancer.loop().submit(loadBalancer::sweepInterval).get())
+                .hasMillis(500);
+    }
+
+    @Test
+    void aSweepDuringTheHandoverOfATunnelKeepsTheUsualRate() throws Exception {
+        Credentials own = TestCredentials.of(secret);
+        MemberNetwork loadBalancer = accepting(own);
+        CompletableFuture<Duration> interval = new CompletableFuture<>();
+        Runnable sweep = () -> {
+            loadBalancer.sweep();
+            interval.complete(loadBalancer.sweepInterval());
+        };
+        // The first task of the handover is queued right after this check, and the sweep behind that task.
+        own.setRevocationCheck(id -> {
+            own.setRevocationCheck(other -> false);
+            loadBalancer.loop().execute(() -> loadBalancer.loop().execute(sweep));
             return false;
         });
 
-        assertThat(sweeps.await(9, TimeUnit.SECONDS)).isTrue();
+        dial(member(Role.BACKEND, token()), loadBalancer);
+
+        assertThat(interval.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).hasMillis(500);
     }
 
     @Test
@@ -137,8 +165,41 @@ final class TunnelPortTest {
     void anotherSecretGetsNoTunnel() throws Exception {
         MemberNetwork stranger = member(Role.BACKEND, TestCredentials.of(ClusterSecret.generate()));
 
-        assertThat(dial(stranger, accepting(TestCredentials.of(secret)))).startsWith("refused: the handshake failed");
+        assertThat(dial(stranger, accepting(TestCredentials.of(secret))))
+                .startsWith("refused: the handshake failed: its certificate was issued with another cluster-secret");
         assertThat(accepted).isEmpty();
+    }
+
+    /** In the previous test it is the stranger that refuses, before the load balancer sees its certificate. */
+    @Test
+    void anotherSecretGetsNoTunnelIfItTrustsTheLoadBalancer() throws Exception {
+        MemberNetwork loadBalancer = accepting(TestCredentials.of(secret));
+
+        try (RawPeer stranger = RawPeer.tls(loadBalancer.advertised(), trustingClient(ClusterSecret.generate()))) {
+            await().until(() -> !stranger.open() || !accepted.isEmpty());
+        }
+        await().until(() -> loadBalancer.refusedConnections() == 1 || !accepted.isEmpty());
+        assertThat(accepted).isEmpty();
+
+        // The same client gets a tunnel with the right secret.
+        try (RawPeer unused = RawPeer.tls(loadBalancer.advertised(), trustingClient(secret))) {
+            await().until(() -> accepted.size() == 1);
+        }
+    }
+
+    /** A client that asks for a tunnel, trusts this cluster, and shows a certificate of the given secret. */
+    private SSLEngine trustingClient(ClusterSecret shown) throws Exception {
+        SSLContext context = SSLContext.getInstance("TLSv1.3");
+        context.init(
+                new KeyManager[] {TestCredentials.of(shown).engineParts().keys()},
+                new TrustManager[] {TestCredentials.of(secret).engineParts().trust()},
+                null);
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {TunnelTls.PROTOCOL});
+        engine.setSSLParameters(parameters);
+        return engine;
     }
 
     @Test
@@ -150,6 +211,6 @@ final class TunnelPortTest {
     @Test
     void aMemberThatAcceptsNoTunnelsRefusesThem() throws Exception {
         assertThat(dial(member(Role.BACKEND, token()), member(Role.BACKEND, TestCredentials.of(secret))))
-                .startsWith("refused");
+                .isEqualTo("refused: the handshake failed: it closed the connection");
     }
 }

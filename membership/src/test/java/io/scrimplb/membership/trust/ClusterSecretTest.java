@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -137,6 +139,7 @@ class ClusterSecretTest {
 
     /** Expected values computed with Python's hashlib, so that no version can change what a secret means. */
     @Test
+    @Tag(Part.SLOW)
     void derivedKeysNeverChange() throws Exception {
         assertThat(HexFormat.of()
                         .formatHex(ClusterSecret.parse("Grüße aus der schönen Röhn", false)
@@ -152,6 +155,7 @@ class ClusterSecretTest {
 
     /** RFC 5869, A.1 and A.2. */
     @Test
+    @Tag(Part.SLOW)
     void keysForOtherPurposesComeFromTheStretchedSecretAndAreIndependent() throws Exception {
         ClusterSecret secret = ClusterSecret.parse("wake three yellow lamps", false);
 

@@ -138,7 +138,8 @@ final class ForgedCertificates {
 
     static KeyPair rsa() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
+        // The smallest size that TLS allows. A larger key takes seconds to generate.
+        generator.initialize(1024);
         return generator.generateKeyPair();
     }
 

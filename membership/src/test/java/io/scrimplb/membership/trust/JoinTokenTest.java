@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.nio.ByteBuffer;
 import java.security.KeyPair;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -92,6 +94,7 @@ class JoinTokenTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void everyWrongCharacterAndSwapOfNeighboursIsATypingError() {
         String right = JoinToken.create(SECRET, Role.BACKEND, CLAIMS, UNTIL).reveal();
         for (int at = JoinToken.PREFIX.length(); at < right.length(); at++) {

@@ -8,6 +8,7 @@ import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.TrustException.Reason;
+import io.scrimplb.testing.Part;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +18,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MemberHandshakeTest {
@@ -60,6 +62,7 @@ class MemberHandshakeTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void secretChosenByAPersonGivesTheSameAuthorityInEachProcess() throws Exception {
         String own = "correct horse battery staple";
 
