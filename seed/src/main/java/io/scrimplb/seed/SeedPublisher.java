@@ -322,11 +322,15 @@ public final class SeedPublisher implements AutoCloseable {
      * @return whether the entry was removed
      */
     public boolean withdraw() {
+        return withdrawWithin(WITHDRAW_LIMIT);
+    }
+
+    boolean withdrawWithin(Duration limit) {
         closed = true;
         CompletableFuture<Boolean> gone = new CompletableFuture<>();
         time.timer().schedule(Duration.ZERO, () -> withdraw(1, gone));
         try {
-            return gone.get(WITHDRAW_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return gone.get(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;

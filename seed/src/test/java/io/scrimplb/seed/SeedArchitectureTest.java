@@ -7,10 +7,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.scrimplb.testing.PackageTable;
+import io.scrimplb.testing.Part;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The package table of this module: seed, then seed.address, then the providers. */
+@Tag(Part.SLOW)
 final class SeedArchitectureTest {
     private static final String SEED = "io.scrimplb.seed";
     private static final List<String> LIBRARIES = List.of(

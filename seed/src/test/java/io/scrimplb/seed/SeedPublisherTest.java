@@ -1,5 +1,6 @@
 package io.scrimplb.seed;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -238,7 +239,7 @@ final class SeedPublisherTest {
                 .orElseThrow();
         await().until(() -> results.contains(PushResult.OK));
         assertThat(addresses()).containsExactly("other", "a");
-        assertThat(publisher.withdraw()).isTrue();
+        assertThat(publisher.withdrawWithin(PATIENCE)).isTrue();
         assertThat(addresses()).containsExactly("other");
     }
 

@@ -58,4 +58,15 @@ public final class Patience {
                     (polls, previous) -> Duration.ofMillis(Math.min(polls * PAUSE_STEP_MILLIS, LONGEST_PAUSE_MILLIS)));
         }
     }
+
+    /**
+     * Keeps the JDK's {@code HttpServer} from closing a connection after 30 idle seconds, when a client may just be
+     * sending a request on it. JUnit loads this extension in every module.
+     */
+    public static final class HttpServerDefault implements BeforeAllCallback {
+        @Override
+        public void beforeAll(ExtensionContext context) {
+            System.setProperty("sun.net.httpserver.idleInterval", String.valueOf(NEVER.toSeconds()));
+        }
+    }
 }

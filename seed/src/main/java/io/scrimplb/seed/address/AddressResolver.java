@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Finds the address that this member publishes. Thread-safe. The EC2 resolver may block for a few seconds; the other
@@ -25,18 +26,19 @@ public interface AddressResolver {
 
     /**
      * Returns the resolver with the given name, using this process's environment; see {@link #parse(String,
-     * Environment)}.
+     * Supplier)}.
      */
     static AddressResolver parse(String text) throws AddressException {
-        return parse(text, Environment.system());
+        return parse(text, () -> new InstanceMetadata(Environment.system()));
     }
 
     /**
      * Returns the resolver with the given case-insensitive name.
      *
+     * @param instance creates the client for the EC2 resolver
      * @throws AddressException if there is no such resolver
      */
-    static AddressResolver parse(String text, Environment environment) throws AddressException {
+    static AddressResolver parse(String text, Supplier<InstanceMetadata> instance) throws AddressException {
         String trimmed = text.strip();
         int colon = trimmed.indexOf(':');
         String kind = (colon < 0 ? trimmed : trimmed.substring(0, colon)).toLowerCase(Locale.ROOT);
@@ -52,7 +54,7 @@ public interface AddressResolver {
             case "interface" -> () -> HostAddresses.ofInterface(argument);
             case "static" -> fixed(argument);
             case "ec2" -> {
-                InstanceMetadata metadata = new InstanceMetadata(environment);
+                InstanceMetadata metadata = instance.get();
                 yield () -> ec2(metadata);
             }
             case "dummy" -> fixed("127.0.0.1");

@@ -22,21 +22,25 @@ import javax.naming.directory.InitialDirContext;
  * Looks up DNS records with the JDK's DNS client. For addresses it can also ask the operating system, which reads the
  * hosts file and applies search domains.
  */
-record DnsLookup(String servers, boolean askSystem, Duration initialTimeout) {
+record DnsLookup(String servers, boolean askSystem, Duration initialTimeout, Duration systemTimeout) {
     /** Timeout for the first attempt. The two retries wait 2 s and 4 s. */
     private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final String ATTEMPTS = "3";
-    private static final long SYSTEM_TIMEOUT_SECONDS = 5;
+    private static final Duration SYSTEM_TIMEOUT = Duration.ofSeconds(5);
 
     /** Returns a lookup that uses this machine's name servers and the operating system's resolver. */
     static DnsLookup system() {
-        return new DnsLookup("dns:", true, INITIAL_TIMEOUT);
+        return new DnsLookup("dns:", true, INITIAL_TIMEOUT, SYSTEM_TIMEOUT);
+    }
+
+    DnsLookup withSystemTimeout(Duration timeout) {
+        return new DnsLookup(servers, askSystem, initialTimeout, timeout);
     }
 
     /** Returns a lookup that queries only the name server at the given {@code host:port}. */
     static DnsLookup of(String server, Duration initialTimeout) {
-        return new DnsLookup("dns://" + server, false, initialTimeout);
+        return new DnsLookup("dns://" + server, false, initialTimeout, SYSTEM_TIMEOUT);
     }
 
     /**
@@ -82,7 +86,7 @@ record DnsLookup(String servers, boolean askSystem, Duration initialTimeout) {
         asking.setDaemon(true);
         asking.start();
         try {
-            return answer.get(SYSTEM_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return answer.get(systemTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return List.of();

@@ -23,7 +23,7 @@ final class HttpSeedProvider implements SeedStore {
     private final URI url;
     private final Optional<String> token;
     private final boolean writable;
-    private final BoundedHttpClient http = BoundedHttpClient.remote();
+    private final BoundedHttpClient http;
 
     /**
      * Creates a provider.
@@ -31,10 +31,11 @@ final class HttpSeedProvider implements SeedStore {
      * @param token the token to send as {@code Authorization: Bearer}
      * @param writable whether load balancers may publish their address with PUT
      */
-    HttpSeedProvider(URI url, Optional<String> token, boolean writable) {
+    HttpSeedProvider(URI url, Optional<String> token, boolean writable, BoundedHttpClient http) {
         this.url = url;
         this.token = token;
         this.writable = writable;
+        this.http = http;
     }
 
     /** Creates the provider from the keys {@code url}, {@code token} and {@code writable}. */
@@ -45,7 +46,7 @@ final class HttpSeedProvider implements SeedStore {
             throw new SeedConfigException(
                     "'token' has a character that an HTTP header must not contain: use printable ASCII");
         }
-        return new HttpSeedProvider(url, token, config.bool("writable", false));
+        return new HttpSeedProvider(url, token, config.bool("writable", false), BoundedHttpClient.remote());
     }
 
     @Override

@@ -13,19 +13,19 @@ import java.util.Map;
 import java.util.Optional;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
+import software.amazon.awssdk.identity.spi.AwsSessionCredentialsIdentity;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileLocation;
 
 /**
  * Gets AWS credentials from the first configured source. Like the AWS tools, it tries the environment, the profile
- * files, the container role and the instance role, in that order. The AWS SDK reads each source, and caches and renews
- * the credentials of roles. Thread-safe. May block for a few seconds.
+ * files, the container role and the instance role, in that order. The AWS SDK reads the files, and fetches, caches and
+ * renews the credentials of roles. Thread-safe. May block for a few seconds.
  *
  * <p>The SDK's default chain is not used. It passes over a misconfigured source and continues under another identity,
  * and it waits without a limit for the command that a profile names.
@@ -43,22 +43,36 @@ final class CredentialsChain {
         Credentials find() throws SeedException;
     }
 
-    private final Environment environment = Environment.system();
-    private final InstanceMetadata metadata = new InstanceMetadata(environment);
+    private final Environment environment;
+    private final InstanceMetadata metadata;
     private final AwsCredentialsProvider container =
             ContainerCredentialsProvider.builder().build();
-    private final AwsCredentialsProvider instance = InstanceProfileCredentialsProvider.builder()
-            .endpoint(metadata.endpoint())
-            .profileFile(ProfileFile::defaultProfileFile)
-            .build();
+    private final AwsCredentialsProvider instance;
+
+    /**
+     * Creates a chain.
+     *
+     * @param environment decides which source is used. The SDK takes the settings of a source, such as the path of a
+     *     profile file, from the system properties and the environment of this process
+     */
+    CredentialsChain(Environment environment) {
+        this.environment = environment;
+        this.metadata = new InstanceMetadata(environment);
+        this.instance = InstanceProfileCredentialsProvider.builder()
+                .endpoint(metadata.endpoint())
+                .profileFile(ProfileFile::defaultProfileFile)
+                .build();
+    }
 
     /** Returns the credentials from the first configured source. See {@link Source}. */
     Credentials find() throws SeedException {
-        if (isSet("AWS_ACCESS_KEY_ID") != isSet("AWS_SECRET_ACCESS_KEY")) {
+        Optional<String> accessKey = environment.get("AWS_ACCESS_KEY_ID");
+        Optional<String> secretKey = environment.get("AWS_SECRET_ACCESS_KEY");
+        if (accessKey.isPresent() != secretKey.isPresent()) {
             throw new SeedException("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
         }
-        if (isSet("AWS_ACCESS_KEY_ID")) {
-            return resolve(EnvironmentVariableCredentialsProvider.create(), "the environment", "");
+        if (accessKey.isPresent() && secretKey.isPresent()) {
+            return fromEnvironment(accessKey.get(), secretKey.get());
         }
         Optional<Credentials> profile = fromProfile();
         if (profile.isPresent()) {
@@ -71,6 +85,14 @@ final class CredentialsChain {
             throw new SeedException(ADVICE);
         }
         return resolve(instance, "the instance role", ADVICE + "; ");
+    }
+
+    private Credentials fromEnvironment(String accessKey, String secretKey) {
+        Optional<String> token = environment.get("AWS_SESSION_TOKEN");
+        AwsCredentialsIdentity identity = token.isPresent()
+                ? AwsSessionCredentialsIdentity.create(accessKey, secretKey, token.get())
+                : AwsCredentialsIdentity.create(accessKey, secretKey);
+        return new Credentials(identity, "the environment");
     }
 
     /** Reads the files every time, so that an edit takes effect at once. */

@@ -49,7 +49,7 @@ public final class S3SeedProvider implements SeedStore {
     public static SeedProvider create(ProviderConfig config) throws SeedConfigException {
         return new S3SeedProvider(
                 S3Location.from(config, Environment.system()),
-                new CredentialsChain()::find,
+                new CredentialsChain(Environment.system())::find,
                 BoundedHttpClient.remote());
     }
 

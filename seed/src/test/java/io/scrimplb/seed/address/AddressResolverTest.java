@@ -1,9 +1,12 @@
 package io.scrimplb.seed.address;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.seed.Environment;
+import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.LinkedHashMap;
@@ -131,7 +134,7 @@ final class AddressResolverTest {
     @Test
     void ec2PrefersThePublicAddress() throws Exception {
         try (MetadataService service = new MetadataService()) {
-            AddressResolver ec2 = AddressResolver.parse("EC2", service.environment());
+            AddressResolver ec2 = AddressResolver.parse("EC2", () -> new InstanceMetadata(service.environment(), PATIENCE));
             service.values.put("ipv6", "2001:db8::7");
             assertThat(ec2.resolve()).isEqualTo(ip("2001:db8::7"));
             service.values.put("local-ipv4", "10.0.0.7");
@@ -143,16 +146,18 @@ final class AddressResolverTest {
 
     @Test
     void outsideEc2TheMessageSaysWhatToUseInstead() throws Exception {
-        MetadataService gone = new MetadataService();
-        gone.close();
-        assertThatThrownBy(
-                        () -> AddressResolver.parse("ec2", gone.environment()).resolve())
+        String gone = "http://127.0.0.1:" + RefusingAddress.portForLater();
+        assertThatThrownBy(() -> resolveEc2(Map.of("AWS_EC2_METADATA_SERVICE_ENDPOINT", gone + "/")::get))
                 .isInstanceOf(AddressException.class)
-                .hasMessage("resolver ec2: instance metadata at " + gone.http.url()
+                .hasMessage("resolver ec2: instance metadata at " + gone
                         + ": connection refused or unreachable; outside EC2, set the resolver to 'auto' or"
                         + " 'static:ADDR'");
-        assertThatThrownBy(() -> AddressResolver.parse("ec2", Map.of("AWS_EC2_METADATA_DISABLED", "true")::get)
-                        .resolve())
+        assertThatThrownBy(() -> resolveEc2(Map.of("AWS_EC2_METADATA_DISABLED", "true")::get))
                 .hasMessageContaining("AWS_EC2_METADATA_DISABLED");
+    }
+
+    private static InetAddress resolveEc2(Environment environment) throws AddressException {
+        return AddressResolver.parse("ec2", () -> new InstanceMetadata(environment, PATIENCE))
+                .resolve();
     }
 }

@@ -51,7 +51,8 @@ final class DnsSeedProviderTest {
 
     @Test
     void theSystemAlsoFindsNamesOfTheHostsFile() {
-        assertThat(DnsLookup.system().systemAddresses("localhost")).contains("127.0.0.1");
+        assertThat(DnsLookup.system().withSystemTimeout(PATIENCE).systemAddresses("localhost"))
+                .contains("127.0.0.1");
     }
 
     @Test

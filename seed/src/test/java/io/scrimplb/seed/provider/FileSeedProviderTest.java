@@ -1,5 +1,6 @@
 package io.scrimplb.seed.provider;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,7 +30,7 @@ final class FileSeedProviderTest {
     Path folder;
 
     private FileSeedProvider provider() {
-        return new FileSeedProvider(folder.resolve("seeds"));
+        return new FileSeedProvider(folder.resolve("seeds"), PATIENCE);
     }
 
     @Test

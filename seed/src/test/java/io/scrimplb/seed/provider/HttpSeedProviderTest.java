@@ -1,9 +1,11 @@
 package io.scrimplb.seed.provider;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.ConcurrentWriters;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedCorruptException;
@@ -11,6 +13,7 @@ import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedVersion;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Optional;
@@ -19,8 +22,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class HttpSeedProviderTest {
+    private static final BoundedHttpClient CLIENT = BoundedHttpClient.remote(PATIENCE, PATIENCE);
+
     private static HttpSeedProvider at(LocalHttp server, boolean writable) {
-        return new HttpSeedProvider(URI.create(server.url() + "/seeds?key=k"), Optional.of("t0ken"), writable);
+        return at(server.url(), writable);
+    }
+
+    private static HttpSeedProvider at(String url, boolean writable) {
+        return new HttpSeedProvider(URI.create(url + "/seeds?key=k"), Optional.of("t0ken"), writable, CLIENT);
     }
 
     /** An object with ETags and conditional writes, like on a WebDAV server. */
@@ -99,10 +108,9 @@ final class HttpSeedProviderTest {
 
     @Test
     void aRefusedConnectionIsReportedInOneLine() throws Exception {
-        LocalHttp gone = new LocalHttp(exchange -> {});
-        gone.close();
+        String gone = "http://127.0.0.1:" + RefusingAddress.portForLater();
         assertThatThrownBy(() -> at(gone, true).seeds())
                 .isInstanceOf(SeedException.class)
-                .hasMessage("GET " + gone.url() + "/seeds: connection refused or unreachable");
+                .hasMessage("GET " + gone + "/seeds: connection refused or unreachable");
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.seed.s3;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -44,13 +45,14 @@ final class S3SeedProviderTest {
     private static final Environment EMPTY = name -> null;
     private static final SeedSet ONE =
             SeedSet.empty().merge(new Seed("a", 1, null), Instant.EPOCH, Duration.ofHours(1));
+    private static final BoundedHttpClient CLIENT = BoundedHttpClient.remote(PATIENCE, PATIENCE);
+
     private static S3Server server;
 
     @BeforeAll
     static void startServerAndMakeBucket() throws Exception {
         server = new S3Server();
-        BoundedHttpClient.Reply made = BoundedHttpClient.remote()
-                .send(new S3Requests("eu-west-1")
+        BoundedHttpClient.Reply made = CLIENT.send(new S3Requests("eu-west-1")
                         .signed(
                                 "PUT",
                                 URI.create(server.url() + "/seeds-bucket"),
@@ -77,7 +79,7 @@ final class S3SeedProviderTest {
     private static S3SeedProvider at(String url, String bucket, String key, Credentials as) throws Exception {
         S3Location where = location(
                 "{'bucket':'" + bucket + "','region':'eu-west-1','key':'" + key + "','endpoint':'" + url + "'}");
-        return new S3SeedProvider(where, () -> as, BoundedHttpClient.remote());
+        return new S3SeedProvider(where, () -> as, CLIENT);
     }
 
     private static S3SeedProvider object(String key) throws Exception {
@@ -157,8 +159,7 @@ final class S3SeedProviderTest {
     @Test
     void aCorruptObjectCanBeOverwrittenUnderItsOwnVersion() throws Exception {
         S3SeedProvider provider = object("corrupt");
-        BoundedHttpClient.Reply put = BoundedHttpClient.remote()
-                .send(new S3Requests("eu-west-1")
+        BoundedHttpClient.Reply put = CLIENT.send(new S3Requests("eu-west-1")
                         .signed(
                                 "PUT",
                                 URI.create(server.url() + "/seeds-bucket/corrupt"),

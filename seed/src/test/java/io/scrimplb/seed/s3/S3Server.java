@@ -1,11 +1,17 @@
 package io.scrimplb.seed.s3;
 
+import static io.scrimplb.testing.Patience.NEVER;
+
+import java.lang.reflect.Field;
 import java.net.URI;
 import org.gaul.s3proxy.AccessGrant;
 import org.gaul.s3proxy.S3Proxy;
 import org.gaul.s3proxy.auth.AuthenticationType;
 import org.gaul.s3proxy.blobstore.BlobStore;
 import org.gaul.s3proxy.nio2blob.TransientNio2BlobStore;
+import org.gaul.shaded.org.eclipse.jetty.server.Connector;
+import org.gaul.shaded.org.eclipse.jetty.server.Server;
+import org.gaul.shaded.org.eclipse.jetty.server.ServerConnector;
 
 /** An S3 server in memory that checks signatures. */
 final class S3Server implements AutoCloseable {
@@ -22,7 +28,17 @@ final class S3Server implements AutoCloseable {
                 .build();
         proxy.setBlobStoreLocator(
                 (identity, bucket, key) -> ACCESS.equals(identity) ? new AccessGrant(SECRET, blobs) : null);
+        keepIdleConnections();
         proxy.start();
+    }
+
+    /** Jetty closes a connection after 30 idle seconds, even if a request is under way. S3Proxy has no such setting. */
+    private void keepIdleConnections() throws ReflectiveOperationException {
+        Field server = S3Proxy.class.getDeclaredField("server");
+        server.setAccessible(true);
+        for (Connector connector : ((Server) server.get(proxy)).getConnectors()) {
+            ((ServerConnector) connector).setIdleTimeout(NEVER.toMillis());
+        }
     }
 
     String url() {
