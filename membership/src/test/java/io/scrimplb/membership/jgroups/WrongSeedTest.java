@@ -54,9 +54,10 @@ class WrongSeedTest extends ClusterTest {
         Node lb = start(spec(Role.LOAD_BALANCER, "lb"), null, ProtocolVersions.OWN, new TestSeeds());
         seeds.publish(lb.membership());
         awaitMembers(2, lb, backend);
+        int port = lb.membership().network().advertised().getPort();
         assertThat(backend.told().troubles)
                 // The grace period is over, so the new seed is reported if its handshake outlasts a search.
-                .filteredOn(line -> !line.contains(":" + lb.membership().network().advertised().getPort() + ": no answer"))
+                .filteredOn(line -> !line.contains(":" + port + ": no answer"))
                 .hasSize(4);
     }
 

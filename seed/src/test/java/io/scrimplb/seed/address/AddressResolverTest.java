@@ -134,7 +134,8 @@ final class AddressResolverTest {
     @Test
     void ec2PrefersThePublicAddress() throws Exception {
         try (MetadataService service = new MetadataService()) {
-            AddressResolver ec2 = AddressResolver.parse("EC2", () -> new InstanceMetadata(service.environment(), PATIENCE));
+            AddressResolver ec2 =
+                    AddressResolver.parse("EC2", () -> new InstanceMetadata(service.environment(), PATIENCE));
             service.values.put("ipv6", "2001:db8::7");
             assertThat(ec2.resolve()).isEqualTo(ip("2001:db8::7"));
             service.values.put("local-ipv4", "10.0.0.7");
