@@ -13,9 +13,11 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -57,8 +59,6 @@ final class RequestWarmUp {
 
     private static final int REQUESTS_PER_CONNECTION = 4;
 
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
-
     /**
      * The one-byte body of every warm-up request and response. It occurs in no header, so the end of a message can be
      * found without parsing HTTP.
@@ -79,14 +79,17 @@ final class RequestWarmUp {
     private final EventLoops loops;
     private final InetSocketAddress proxy;
     private final int requests;
+    private final Duration limit;
     private final BooleanSupplier stop;
     private final AtomicInteger answered = new AtomicInteger();
     private final CompletableFuture<Integer> result = new CompletableFuture<>();
 
-    private RequestWarmUp(EventLoops loops, InetSocketAddress proxy, int requests, BooleanSupplier stop) {
+    private RequestWarmUp(
+            EventLoops loops, InetSocketAddress proxy, int requests, Duration limit, BooleanSupplier stop) {
         this.loops = loops;
         this.proxy = proxy;
         this.requests = requests;
+        this.limit = limit;
         this.stop = stop;
     }
 
@@ -111,7 +114,7 @@ final class RequestWarmUp {
     static int run(SocketApi api, TlsContextFactory tls, Duration limit, BooleanSupplier stop) throws IOException {
         EventLoops loops = EventLoops.single(api);
         try {
-            return send(loops, openProxy(loops, tls), REQUESTS, limit, stop);
+            return send(loops, openProxy(loops, tls, limit), REQUESTS, limit, stop);
         } finally {
             // Abort connections through their handlers, which release their buffers.
             loops.forEachSweepable(Sweepable::abort);
@@ -120,18 +123,23 @@ final class RequestWarmUp {
     }
 
     /** Starts a minimal proxy with one application. It shares no counters, logs or limits with the real proxy. */
-    private static InetSocketAddress openProxy(EventLoops loops, TlsContextFactory tls) throws IOException {
+    private static InetSocketAddress openProxy(EventLoops loops, TlsContextFactory tls, Duration limit)
+            throws IOException {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         InetSocketAddress application = ListeningSockets.bind(loops, anyPort, loop -> new FixedAnswer(RESPONSE))
                 .address();
         ListenerHandle handle = new ListenerHandle(HOST, 0, new ListenerCounters(HOST, 1));
         ListenerSpec listener = new HttpListenerSpec(HOST, anyPort);
         Snapshot snapshot = CompiledSpec.empty(1, tls)
-                .next(ProxySpec.of(
+                .next(new ProxySpec(
+                        0,
                         List.of(listener),
                         List.of(new RouteSpec(HOST, HOST, "/", HOST)),
                         List.of(new UpstreamSpec(
-                                HOST, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(application))))))
+                                HOST, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(application)))),
+                        LimitSpec.defaults(),
+                        new TimeoutSpec(limit, limit, limit, limit, limit, limit),
+                        List.of()))
                 .snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of());
         Listeners listeners = new Listeners(
                 loops, new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO), new ClientLimit());
@@ -145,7 +153,7 @@ final class RequestWarmUp {
      * @return the number of requests that received a response
      */
     static int send(EventLoops loops, InetSocketAddress proxy, int requests, Duration limit, BooleanSupplier stop) {
-        RequestWarmUp warmUp = new RequestWarmUp(loops, proxy, requests, stop);
+        RequestWarmUp warmUp = new RequestWarmUp(loops, proxy, requests, limit, stop);
         for (int i = 0; i < CLIENTS; i++) {
             loops.loops().get(0).executor().execute(warmUp::connect);
         }
@@ -165,11 +173,7 @@ final class RequestWarmUp {
             end();
         } else if (!result.isDone()) {
             loops.dialer()
-                    .connect(
-                            loops.loops().get(0),
-                            new Dial(proxy, CONNECT_TIMEOUT, null),
-                            new Client(),
-                            failed -> end());
+                    .connect(loops.loops().get(0), new Dial(proxy, limit, null), new Client(), failed -> end());
         }
     }
 

@@ -50,9 +50,6 @@ final class SpokeConnection extends TunnelConnection {
      */
     private static final long FIRST_SLOT_IDLE_PING_MILLIS = 3_000;
 
-    /** Connect timeout for each of an application's addresses. */
-    private static final Duration CONNECT = Duration.ofSeconds(3);
-
     /**
      * The number of streams that are opened before the tunnel is read again. One read can deliver thousands of streams
      * together with their resets, and even a closed socket keeps its memory until the loop's next iteration.
@@ -61,6 +58,7 @@ final class SpokeConnection extends TunnelConnection {
 
     private final EventLoops loops;
     private final Loop loop;
+    private final Duration connectTimeout;
     private final Function<TunnelTarget, Destination> destinations;
     private final Predicate<WireStream> makeRoom;
     private final Supplier<SpokeFlows> flows;
@@ -79,6 +77,7 @@ final class SpokeConnection extends TunnelConnection {
     private boolean goneAway;
 
     /**
+     * @param connectTimeout applies to each of an application's addresses
      * @param destinations resolves a requested target to a local destination
      * @param makeRoom makes room for a new stream, and returns false if the stream must be refused
      * @param changed prompts the owner to check that this connection is still usable. Called on each timer tick and
@@ -88,6 +87,7 @@ final class SpokeConnection extends TunnelConnection {
             Channel channel,
             int slot,
             EventLoops loops,
+            Duration connectTimeout,
             Supplier<SpokeFlows> flows,
             Function<TunnelTarget, Destination> destinations,
             Predicate<WireStream> makeRoom,
@@ -95,6 +95,7 @@ final class SpokeConnection extends TunnelConnection {
         super(channel, true, settingsOf(slot), PING_TICKS);
         this.loops = loops;
         this.loop = loops.loops().get(0);
+        this.connectTimeout = connectTimeout;
         this.destinations = destinations;
         this.makeRoom = makeRoom;
         this.flows = flows;
@@ -325,7 +326,7 @@ final class SpokeConnection extends TunnelConnection {
                         loop,
                         new Dial(
                                 addresses.get(0),
-                                CONNECT,
+                                connectTimeout,
                                 null,
                                 loops.dialer().find(addresses.get(0)).orElse(null)),
                         new Application(streamId, addresses.get(0)),

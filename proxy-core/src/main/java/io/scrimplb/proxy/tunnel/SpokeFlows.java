@@ -44,8 +44,6 @@ final class SpokeFlows {
      */
     private static final int MAX_SPARE_BYTES = 1_500;
 
-    private static final Duration CONNECT = Duration.ofSeconds(3);
-
     /**
      * Identifies a UDP flow, even after it has moved to a new tunnel stream.
      *
@@ -54,6 +52,7 @@ final class SpokeFlows {
     record Key(TunnelTarget target, long number) {}
 
     private final EventLoops loops;
+    private final Duration connectTimeout;
     private final Loop loop;
     private final long maxFlows;
     private final ByteAllowance allowance = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
@@ -69,8 +68,9 @@ final class SpokeFlows {
      * @param maxStreams the process's stream limit. UDP flows may use only a third of this limit, because a flow needs
      *     more memory than a TCP stream
      */
-    SpokeFlows(EventLoops loops, long maxStreams) {
+    SpokeFlows(EventLoops loops, long maxStreams, Duration connectTimeout) {
         this.loops = loops;
+        this.connectTimeout = connectTimeout;
         this.loop = loops.loops().get(0);
         this.maxFlows = Math.min(Math.min(MAX_FLOWS, maxStreams / 3), FileLimit.OPEN_FILES / 4);
     }
@@ -137,7 +137,7 @@ final class SpokeFlows {
 
         private void connect() {
             link = new DatagramLink(this);
-            loops.dialer().link(loop, new Dial(to.addresses().get(tried++), CONNECT, null), 0, link);
+            loops.dialer().link(loop, new Dial(to.addresses().get(tried++), connectTimeout, null), 0, link);
         }
 
         private void send(ByteBuf datagram) {

@@ -34,18 +34,6 @@ final class SpokeTunnel {
         SpokeConnection begin(Channel channel, int slot, Runnable changed);
     }
 
-    /**
-     * The connect timeout. It is deliberately short, allowing only one SYN retransmission. TCP waits longer before each
-     * further retransmission, so giving up and starting again reconnects sooner after an outage.
-     */
-    private static final int CONNECT_MILLIS = 2_000;
-
-    /**
-     * Timeout for opening a tunnel connection. It includes time for our announcement to reach the load balancer, which
-     * stays silent until then.
-     */
-    private static final long OPEN_SECONDS = 10;
-
     /** Initial reconnect delay. It doubles after each failure, up to the maximum. */
     private static final long PAUSE_MILLIS = 50;
 
@@ -55,6 +43,7 @@ final class SpokeTunnel {
 
     private final InetSocketAddress loadBalancer;
     private final Loop loop;
+    private final SpokeTimeouts timeouts;
     private final Consumer<Channel> handshake;
     private final ConnectionFactory connectionFactory;
     private final @Nullable SpokeConnection[] slots = new SpokeConnection[TunnelConnection.SLOTS];
@@ -70,10 +59,12 @@ final class SpokeTunnel {
     SpokeTunnel(
             InetSocketAddress loadBalancer,
             Loop loop,
+            SpokeTimeouts timeouts,
             Consumer<Channel> handshake,
             ConnectionFactory connectionFactory) {
         this.loadBalancer = loadBalancer;
         this.loop = loop;
+        this.timeouts = timeouts;
         this.handshake = handshake;
         this.connectionFactory = connectionFactory;
         this.outage = new TunnelSpoke.Outage(reason, Instant.now());
@@ -153,7 +144,7 @@ final class SpokeTunnel {
             ChannelFuture connecting = new Bootstrap()
                     .group(loop.executor())
                     .channel(NioSocketChannel.class)
-                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeouts.connect().toMillis()))
                     .handler(handlers)
                     .connect(loadBalancer);
             loop.listen(connecting, done -> {
@@ -169,8 +160,8 @@ final class SpokeTunnel {
                                     LingeringClose.reset(channel);
                                 }
                             },
-                            OPEN_SECONDS,
-                            TimeUnit.SECONDS);
+                            timeouts.open().toMillis(),
+                            TimeUnit.MILLISECONDS);
         }
 
         /**

@@ -52,6 +52,7 @@ public final class TunnelSpoke implements AutoCloseable {
     private static final long KEPT_STREAMS = TunnelConnection.MAX_STREAMS / 5 * 4;
 
     private final long maxStreams;
+    private final SpokeTimeouts timeouts;
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final Loop loop = loops.loops().get(0);
     private final Consumer<Channel> handshake;
@@ -76,11 +77,17 @@ public final class TunnelSpoke implements AutoCloseable {
         this(
                 handshake,
                 destinations,
-                MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / STREAM_HEAP_BYTES);
+                MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / STREAM_HEAP_BYTES,
+                SpokeTimeouts.DEFAULT);
     }
 
     /** @param maxStreams the stream limit across all tunnels */
-    TunnelSpoke(Consumer<Channel> handshake, Function<TunnelTarget, Destination> destinations, long maxStreams) {
+    TunnelSpoke(
+            Consumer<Channel> handshake,
+            Function<TunnelTarget, Destination> destinations,
+            long maxStreams,
+            SpokeTimeouts timeouts) {
+        this.timeouts = timeouts;
         this.maxStreams = maxStreams;
         this.handshake = handshake;
         this.destinations = destinations;
@@ -88,7 +95,7 @@ public final class TunnelSpoke implements AutoCloseable {
 
     private SpokeFlows flows() {
         if (flows == null) {
-            SpokeFlows created = new SpokeFlows(loops, maxStreams);
+            SpokeFlows created = new SpokeFlows(loops, maxStreams, timeouts.application());
             loop.executor().scheduleWithFixedDelay(() -> created.expire(loop.tick()), 1, 1, TimeUnit.SECONDS);
             flows = created;
         }
@@ -138,7 +145,7 @@ public final class TunnelSpoke implements AutoCloseable {
         });
         for (InetSocketAddress address : wanted) {
             SpokeTunnel tunnel =
-                    tunnels.computeIfAbsent(address, to -> new SpokeTunnel(to, loop, handshake, this::begin));
+                    tunnels.computeIfAbsent(address, to -> new SpokeTunnel(to, loop, timeouts, handshake, this::begin));
             tunnel.verify();
             tunnel.check();
         }
@@ -146,7 +153,8 @@ public final class TunnelSpoke implements AutoCloseable {
 
     private SpokeConnection begin(Channel channel, int slot, Runnable changed) {
         SpokeConnection connection =
-                new SpokeConnection(channel, slot, loops, this::flows, destinations, this::makeRoom, () -> {
+                new SpokeConnection(
+                channel, slot, loops, timeouts.application(), this::flows, destinations, this::makeRoom, () -> {
                     inUse = streams(connections) > 0;
                     changed.run();
                 });

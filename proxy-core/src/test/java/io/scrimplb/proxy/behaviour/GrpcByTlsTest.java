@@ -181,7 +181,7 @@ final class GrpcByTlsTest {
                 .build();
         proxy.with(() -> {
             channel.shutdownNow();
-            channel.awaitTermination(10, TimeUnit.SECONDS);
+            channel.awaitTermination(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         });
         return channel;
     }

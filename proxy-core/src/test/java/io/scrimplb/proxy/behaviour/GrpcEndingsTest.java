@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.StatusClass;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -46,7 +47,7 @@ class GrpcEndingsTest {
     private long failuresOfTheEndpoint() {
         proxy.awaitNothingInFlight();
         return proxy.server().traffic().endpoints().stream()
-                .mapToLong(counters -> counters.recentFailures(System.nanoTime()))
+                .mapToLong(EndpointCounters::failures)
                 .sum();
     }
 

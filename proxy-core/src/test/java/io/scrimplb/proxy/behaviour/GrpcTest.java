@@ -245,7 +245,7 @@ class GrpcTest {
                 .build();
         proxy.with(() -> {
             channel.shutdownNow();
-            channel.awaitTermination(10, TimeUnit.SECONDS);
+            channel.awaitTermination(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         });
         return channel;
     }

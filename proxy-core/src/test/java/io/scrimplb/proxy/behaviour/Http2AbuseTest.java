@@ -13,8 +13,10 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -122,7 +124,7 @@ class Http2AbuseTest {
         }
 
         assertThat(attacker.ended()).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
-        assertThat(endpoint.requests()).as("requests that reached the endpoint").isLessThan(300);
+        assertThat(endpoint.clientRequests()).as("requests that reached the endpoint").isLessThan(300);
     }
 
     @Test
@@ -169,7 +171,7 @@ class Http2AbuseTest {
                         }
                     }
                 })
-                .isInstanceOfAny(IOException.class, AssertionError.class);
+                .isInstanceOfAny(EOFException.class, SocketException.class);
     }
 
     @Test
@@ -234,7 +236,7 @@ class Http2AbuseTest {
         }
 
         assertThat(attacker.ended()).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
-        assertThat(endpoint.requests()).isLessThan(300);
+        assertThat(endpoint.clientRequests()).isLessThan(300);
     }
 
     @Test
@@ -365,7 +367,7 @@ class Http2AbuseTest {
         assertThat(attacker.fetch("a.test", "/").text())
                 .as("the table is in order")
                 .isEqualTo("fine");
-        assertThat(endpoint.requests()).isLessThan(10);
+        assertThat(endpoint.clientRequests()).isLessThan(10);
     }
 
     @Test

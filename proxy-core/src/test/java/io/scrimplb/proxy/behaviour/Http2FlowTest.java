@@ -97,7 +97,7 @@ class Http2FlowTest {
         H2Client deaf = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 1 << 30));
         deaf.send(H2Frame.windowUpdate(0, 1 << 30));
         deaf.get("a.test", "/endless");
-        await().until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.clientRequests() == 1);
 
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(500)));
 

@@ -57,6 +57,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -343,9 +344,8 @@ final class QuicTest {
     void aHostThatIsPassedThroughIsLeftToTcp() throws Exception {
         proxy.start(spec());
 
-        assertThat(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))
-                        .connects())
-                .isFalse();
+        assertThatThrownBy(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))::connection)
+                .hasCauseInstanceOf(SSLException.class);
         assertThat(client().get("own.example", "/").status()).isEqualTo(421);
     }
 
@@ -409,7 +409,8 @@ final class QuicTest {
     @Test
     void aClientThatResetsEveryStreamAtOnceLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
         Runnable round = () -> {
             for (long i = connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL); i > 0; i--) {
                 QuicStreamChannel stream = connection
@@ -425,12 +426,14 @@ final class QuicTest {
             connection.eventLoop().submit(round).await();
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
     void aClientThatOpensUnidirectionalStreamsWithoutEndLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
 
         await().pollInterval(Duration.ofMillis(10)).until(() -> {
             var opened =
@@ -442,6 +445,7 @@ final class QuicTest {
             }
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
@@ -553,8 +557,7 @@ final class QuicTest {
         path.route(number -> moved);
         upload.send(new byte[1]);
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
-        assertThat(client.connection().isTimedOut()).isFalse();
+        client.awaitClosedByProxy();
         awaitActive(0);
     }
 
@@ -648,7 +651,7 @@ final class QuicTest {
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
         assertThat(stopped.get()).isTrue();
-        assertThat(client.goAways()).hasSize(2);
+        await().untilAsserted(() -> assertThat(client.goAways()).hasSize(2));
     }
 
     @Test
@@ -685,7 +688,7 @@ final class QuicTest {
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         assertThat(client.goAways()).isNotEmpty();
     }
 
@@ -708,7 +711,7 @@ final class QuicTest {
 
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         long refused = counters().dropped(DropReason.REFUSED);
         client();
         await().until(() -> counters().dropped(DropReason.REFUSED) > refused);
@@ -722,6 +725,7 @@ final class QuicTest {
         QuicPeer second = client();
 
         assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
+        second.awaitClosedByProxy();
     }
 
     @Test

@@ -21,7 +21,6 @@ import io.scrimplb.proxy.transport.port.DatagramState;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
-import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
@@ -144,7 +143,7 @@ class UdpWaysTest {
         if (tunnelled) {
             TestTunnel tunnel = proxy.with(new TestTunnel(parent.tunnels()));
             tunnel.bind();
-            proxy.with(new TunnelSpoke(channel -> {}, child::fromParent)).follow(Set.of(tunnel.port()));
+            tunnel.startBackend(child::fromParent);
             tunnel.awaitOpen();
         } else {
             child.admitParents(NetworkSet.ALL);

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.explain;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -58,6 +59,9 @@ final class UpstreamPreviewTest {
     private final Loop loop = LOOPS.loops().get(0);
     private final AtomicInteger cursor = new AtomicInteger();
     private final RequestQueue queue = new RequestQueue();
+
+    /** The date of measurements. They begin to age only then, so they are the same for a preview and for requests. */
+    private final long measuredNanos = System.nanoTime() + NEVER.toNanos();
 
     @AfterAll
     static void close() {
@@ -166,9 +170,9 @@ final class UpstreamPreviewTest {
         for (int i = 0; i < 4; i++) {
             full.state().attemptBegun();
         }
-        quick.state().responseTime().observe(2 * MILLI, false, now);
-        busy.state().responseTime().observe(2 * MILLI, false, now);
-        slow.state().responseTime().observe(20 * MILLI, false, now);
+        quick.state().responseTime().observe(2 * MILLI, false, measuredNanos);
+        busy.state().responseTime().observe(2 * MILLI, false, measuredNanos);
+        slow.state().responseTime().observe(20 * MILLI, false, measuredNanos);
         suspected.state().health().configure(HealthInputs.member(true, false));
         fresh.state().setSlowStart(new SlowStart(now, TimeUnit.HOURS.toNanos(1)));
         QueueSpec limits = new QueueSpec(4, 10, Duration.ofSeconds(1));
@@ -197,8 +201,8 @@ final class UpstreamPreviewTest {
         Endpoint free = endpoint(1, 100);
         Endpoint loaded = endpoint(2, 100);
         Upstream upstream = upstream(new BalancePolicy.DominantResource(List.of()), QueueSpec.DEFAULT, free, loaded);
-        free.state().load(new EndpointLoad(0.1, 4, 0.2, 1L << 32, System.nanoTime()));
-        loaded.state().load(new EndpointLoad(0.9, 4, 0.2, 1L << 32, System.nanoTime()));
+        free.state().load(new EndpointLoad(0.1, 4, 0.2, 1L << 32, measuredNanos));
+        loaded.state().load(new EndpointLoad(0.9, 4, 0.2, 1L << 32, measuredNanos));
 
         assertTrue(upstream);
 

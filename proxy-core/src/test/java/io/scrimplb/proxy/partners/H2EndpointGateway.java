@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -53,7 +55,7 @@ public final class H2EndpointGateway implements AutoCloseable {
             Socket socket = new Socket();
             socket.setReceiveBufferSize(BodyBytes.SMALL_SOCKET_BUFFER);
             socket.setSendBufferSize(BodyBytes.SMALL_SOCKET_BUFFER);
-            socket.connect(address, 10_000);
+            socket.connect(address, PATIENCE_MILLIS);
             socket.setTcpNoDelay(true);
             return new Way(socket, new WireReader(socket.getInputStream()));
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -89,6 +91,7 @@ public final class H3Gateway implements Gateway {
             var settings = new DefaultHttp3SettingsFrame();
             settings.put(Http3SettingsFrame.HTTP3_SETTINGS_MAX_FIELD_SECTION_SIZE, (long) HEADER_BYTES);
             QuicChannel quic = await(QuicChannel.newBootstrap(udp)
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
                     .handler(new Http3ClientConnectionHandler(null, null, null, settings, true))
                     .remoteAddress(proxy)
                     .connect());

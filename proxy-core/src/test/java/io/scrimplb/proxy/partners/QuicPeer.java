@@ -1,6 +1,8 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
@@ -10,6 +12,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -64,7 +67,7 @@ public final class QuicPeer implements AutoCloseable {
                 .channel(NioDatagramChannel.class)
                 .handler(Http3.newQuicClientCodecBuilder()
                         .sslEngineProvider(connection -> context.newEngine(connection.alloc(), host, 443))
-                        .maxIdleTimeout(60, TimeUnit.SECONDS)
+                        .maxIdleTimeout(NEVER.toSeconds(), TimeUnit.SECONDS)
                         .initialMaxData(1 << 20)
                         .initialMaxStreamDataBidirectionalLocal(1 << 17)
                         .build())
@@ -81,14 +84,17 @@ public final class QuicPeer implements AutoCloseable {
             }
         };
         connecting = QuicChannel.newBootstrap(socket)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(NEVER.toMillis()))
                 .handler(new Http3ClientConnectionHandler(control, null, null, null, true))
                 .remoteAddress(proxy)
                 .connect();
     }
 
-    /** Whether the handshake succeeds. */
-    public boolean connects() throws InterruptedException {
-        return connecting.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS) && connecting.isSuccess();
+    /** Waits until the proxy has closed the connection. Fails if the connection ends by QUIC's idle timeout instead. */
+    public void awaitClosedByProxy() throws Exception {
+        QuicChannel connection = connection();
+        connection.closeFuture().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(connection.isTimedOut()).as("the connection has timed out").isFalse();
     }
 
     public QuicChannel connection() throws Exception {
@@ -138,7 +144,7 @@ public final class QuicPeer implements AutoCloseable {
     @Override
     public void close() {
         if (connecting.isSuccess()) {
-            connecting.getNow().close().awaitUninterruptibly(5, TimeUnit.SECONDS);
+            connecting.getNow().close().awaitUninterruptibly(PATIENCE_MILLIS);
         }
         socket.close().awaitUninterruptibly();
         loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();

@@ -84,11 +84,11 @@ final class RecentTrafficTest {
     @Test
     void errorsOfAnApplicationAreRecentByCause() {
         ApplicationCounters application = new ApplicationCounters("app", 1);
-        application.countError(0, ErrorCause.RESPONSE_CUT);
+        application.countError(0, ErrorCause.RESPONSE_CUT, start);
 
-        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, System.nanoTime()))
+        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, start))
                 .isEqualTo(1);
-        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, System.nanoTime() + 2 * RATE_NANOS))
+        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, start + 2 * RATE_NANOS))
                 .isZero();
     }
 

@@ -196,7 +196,7 @@ class SplicedRelayTest {
 
     @Test
     void aQuietSessionGivesItsPipesBackAndGoesOn() throws Exception {
-        RelayRig rig = rig(with(new TcpEchoEndpoint()).address());
+        RelayRig rig = rig(with(new TcpEchoEndpoint()).address()).withTimers();
         RawClient client = connect(rig);
         untilSpliced(client, 1);
 
@@ -273,6 +273,7 @@ class SplicedRelayTest {
         });
         RelayRig rig = rig(resetting.address());
         RawClient client = connectNarrow(rig);
+        await().until(() -> pipes.open() == 1);
         awaitStill(written);
         assertThat(pipes.open()).isEqualTo(1);
 
@@ -330,7 +331,7 @@ class SplicedRelayTest {
             BodyBytes.write(socket.getOutputStream(), SEED, BULK);
             socket.getInputStream().read();
         });
-        RelayRig rig = rig(silent.address(), pipes, Duration.ofMillis(500));
+        RelayRig rig = rig(silent.address(), pipes, Duration.ofMillis(500)).withTimers();
         RawClient client = connect(rig);
         client.exactly(BULK);
         assertThat(pipes.open()).isEqualTo(1);
@@ -342,7 +343,8 @@ class SplicedRelayTest {
     @Test
     @Tag(Part.TIMING)
     void aSplicedSessionInWhichBytesFlowIsNotIdle() throws Exception {
-        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), pipes, Duration.ofMillis(700));
+        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), pipes, Duration.ofMillis(700))
+                .withTimers();
         RawClient client = connect(rig);
         untilSpliced(client, 1);
         byte[] piece = BodyBytes.of(SEED, 64 * 1024);

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -101,7 +102,7 @@ final class RestingConnectionTest {
     void aBackendNoticesWithinSixSecondsThatItsFirstConnectionHasBroken() {
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
             channel.freezeTime();
-            var first = new SpokeConnection(channel, 0, loops, () -> null, to -> null, stream -> true, () -> {});
+            var first = new SpokeConnection(channel, 0, loops, NEVER, () -> null, to -> null, stream -> true, () -> {});
             channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
             send(Http2FrameTypes.SETTINGS, 0, "");
             writesIn(10, true);

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -16,10 +17,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 
 /** A port that passes its connections to a hub as those of one backend, and that backend. Without TLS. */
 public final class TestTunnel implements AutoCloseable {
     public static final InetAddress HOST = TunnelAddress.of(1);
+
+    static final SpokeTimeouts NO_TIMEOUTS = new SpokeTimeouts(NEVER, NEVER, NEVER);
 
     private final ServerSocketChannel port;
     private final Map<Integer, List<InetSocketAddress>> announced = new ConcurrentHashMap<>();
@@ -83,10 +87,18 @@ public final class TestTunnel implements AutoCloseable {
 
     /** @param to the port, or something in front of it */
     public TunnelSpoke startBackend(long maxStreams, InetSocketAddress to) {
-        TunnelSpoke spoke = new TunnelSpoke(
-                channel -> {},
-                asked -> new Destination.Sockets(announced.getOrDefault(asked.port(), List.of())),
-                maxStreams);
+        return startBackend(
+                maxStreams, to, asked -> new Destination.Sockets(announced.getOrDefault(asked.port(), List.of())));
+    }
+
+    /** Starts a backend that serves these destinations, instead of the announced ones. */
+    public TunnelSpoke startBackend(Function<TunnelTarget, Destination> destinations) {
+        return startBackend(Long.MAX_VALUE, port(), destinations);
+    }
+
+    private TunnelSpoke startBackend(
+            long maxStreams, InetSocketAddress to, Function<TunnelTarget, Destination> destinations) {
+        TunnelSpoke spoke = new TunnelSpoke(channel -> {}, destinations, maxStreams, NO_TIMEOUTS);
         spokes.add(spoke);
         spoke.follow(Set.of(to));
         return spoke;

@@ -36,7 +36,9 @@ class TunnelSpokeTest {
                 ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
                 TunnelSpoke spoke = new TunnelSpoke(
                         channel -> {},
-                        asked -> new Destination.Sockets(List.of((asked.port() == 1 ? skipped : wanted).address())))) {
+                        asked -> new Destination.Sockets(List.of((asked.port() == 1 ? skipped : wanted).address())),
+                        Long.MAX_VALUE,
+                        TestTunnel.NO_TIMEOUTS)) {
             port.setSoTimeout(PATIENCE_MILLIS);
             byte[] backlog = backlog();
             spoke.follow(Set.of((InetSocketAddress) port.getLocalSocketAddress()));

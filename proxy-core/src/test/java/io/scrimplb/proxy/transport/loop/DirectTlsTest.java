@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.transport.loop;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -39,6 +41,7 @@ final class DirectTlsTest {
                 .trustManager(authority.certificate())
                 .build()
                 .newHandler(TightAllocator.INSTANCE, "shop.example.com", 443);
+        tls.setHandshakeTimeoutMillis(NEVER.toMillis());
         byte[] data = new byte[MESSAGES * size];
         new Random(size).nextBytes(data);
         try (EventLoops loops = EventLoops.single(SocketApi.EPOLL);
@@ -51,12 +54,13 @@ final class DirectTlsTest {
                     .group(loop.executor())
                     .channel(EpollSocketChannel.class)
                     .option(ChannelOption.SO_SNDBUF, 8192)
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
                     .handler(tls)
                     .connect(server.getLocalSocketAddress())
                     .sync()
                     .channel();
             try (SSLSocket peer = (SSLSocket) server.accept()) {
-                peer.setSoTimeout(30_000);
+                peer.setSoTimeout(PATIENCE_MILLIS);
                 for (int round = 0; round < 3; round++) {
                     // On an established TLS 1.3 connection, this call requests a key update.
                     peer.startHandshake();

@@ -14,7 +14,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
-import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.KernelPipes;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -23,6 +22,8 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,6 +33,8 @@ public final class RelayRig implements AutoCloseable, ByteRelay.Events {
     private final EventLoops loops;
     private final ListeningSockets server;
     private final Duration idle;
+    private final List<ByteRelay> relays = new ArrayList<>();
+    private volatile boolean timed;
     private final InetSocketAddress endpoint;
     public final AtomicLong received = new AtomicLong();
     public final AtomicLong sent = new AtomicLong();
@@ -84,10 +87,20 @@ public final class RelayRig implements AutoCloseable, ByteRelay.Events {
                     .connect(endpoint);
             connecting.addListener(done -> {
                 ctx.pipeline().remove(this);
-                new ByteRelay(loop, client, connecting.channel(), idle.toNanos(), RelayRig.this)
-                        .start(early, Unpooled.EMPTY_BUFFER);
+                ByteRelay relay = new ByteRelay(loop, client, connecting.channel(), idle.toNanos(), RelayRig.this);
+                relays.add(relay);
+                relay.start(early, Unpooled.EMPTY_BUFFER);
+                if (!timed) {
+                    loop.removeFromSweep(relay);
+                }
             });
         }
+    }
+
+    /** Lets the timers of further relays run. Otherwise a relay is never idle, and keeps its pipes while it is quiet. */
+    public RelayRig withTimers() {
+        timed = true;
+        return this;
     }
 
     public InetSocketAddress address() {
@@ -119,7 +132,7 @@ public final class RelayRig implements AutoCloseable, ByteRelay.Events {
         server.close();
         for (Loop loop : loops.loops()) {
             loop.executor()
-                    .submit(() -> loop.forEachSweepable(Sweepable::abort))
+                    .submit(() -> relays.forEach(ByteRelay::abort))
                     .syncUninterruptibly();
         }
         loops.close();
