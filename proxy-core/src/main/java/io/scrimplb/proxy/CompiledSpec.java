@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +100,7 @@ final class CompiledSpec {
      * a fixed key that is not secret.
      */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
-        return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of(), address -> Optional.empty());
+        return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of(), address -> Optional.empty(), System::nanoTime);
     }
 
     /**
@@ -113,12 +114,13 @@ final class CompiledSpec {
             TlsContextFactory tlsContexts,
             EndpointTokens tokens,
             List<RequestFilter> firstFilters,
-            LocalEndpoint.Finder local) {
+            LocalEndpoint.Finder local,
+            LongSupplier clock) {
         return new CompiledSpec(
                 loops,
                 firstFilters,
                 ProxySpec.empty(),
-                CompiledUpstreams.none(loops, tlsContexts, tokens, local),
+                CompiledUpstreams.none(loops, tlsContexts, tokens, local, clock),
                 List.of(),
                 CompiledRoutes.none(loops),
                 CompiledRoutes.noPassthroughs(loops),
@@ -312,8 +314,10 @@ final class CompiledSpec {
         return all;
     }
 
-    List<UpstreamCondition> conditions() {
-        return upstreams.all().stream().map(Upstream::condition).toList();
+    List<UpstreamCondition> conditions(long nowNanos) {
+        return upstreams.all().stream()
+                .map(upstream -> upstream.condition(nowNanos))
+                .toList();
     }
 
     long healthFingerprint(long nowNanos) {

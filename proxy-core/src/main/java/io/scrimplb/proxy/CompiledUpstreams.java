@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,8 +82,12 @@ final class CompiledUpstreams {
     }
 
     static CompiledUpstreams none(
-            int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
-        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local);
+            int loops,
+            TlsContextFactory tlsContexts,
+            EndpointTokens tokens,
+            LocalEndpoint.Finder local,
+            LongSupplier clock) {
+        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local, clock);
         return new CompiledUpstreams(
                 compiler, List.of(), Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }

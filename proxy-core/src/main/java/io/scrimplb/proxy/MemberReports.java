@@ -124,7 +124,7 @@ public final class MemberReports {
             found = true;
             EndpointHealth health = endpoint.state().health();
             if (!health.outOfService() && endpoint.weight() > 0) {
-                awakeUntilNanos.put(endpoint.key().upstream(), System.nanoTime() + time.toNanos());
+                awakeUntilNanos.put(endpoint.key().upstream(), loops.nanoTime() + time.toNanos());
                 starting |= health.hold().isWorthWaiting();
                 if (!health.isHeld()) {
                     running.put(endpoint.address(), endpoint.name());
@@ -163,7 +163,7 @@ public final class MemberReports {
                 boolean restarting = removed.state().health().has(EndpointFact.LEAVING)
                         && !removed.state().health().outOfService()
                         && loops.dialer().lacksTunnel(removed.address());
-                next.upstream(name).queue().endpointRemoved(restarting, System.nanoTime());
+                next.upstream(name).queue().endpointRemoved(restarting, loops.nanoTime());
             }
         }
         applied = next;
@@ -198,7 +198,7 @@ public final class MemberReports {
         Map<String, List<Endpoint>> earlier = withdrawn.stream()
                 .filter(endpoint -> endpoint.key().member().equals(member) && !hasFinished(endpoint))
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()));
-        awakeUntilNanos.values().removeIf(until -> System.nanoTime() - until >= 0);
+        awakeUntilNanos.values().removeIf(until -> loops.nanoTime() - until >= 0);
         Map<String, UpstreamUsage> usage = new HashMap<>();
         spec.endpointsOf(member).stream()
                 .filter(endpoint -> upstreams.contains(upstreamOf(endpoint)))
@@ -209,7 +209,8 @@ public final class MemberReports {
                                 spec.upstream(name),
                                 present,
                                 earlier.getOrDefault(name, List.of()),
-                                awakeUntilNanos.containsKey(name))));
+                                awakeUntilNanos.containsKey(name),
+                                loops.nanoTime())));
         return usage;
     }
 
@@ -229,7 +230,7 @@ public final class MemberReports {
                 .filter(endpoint -> tried.add(endpoint.state()))
                 .forEach(endpoint -> prober.probe(endpoint.address(), TRY_TIMEOUT, result -> {
                     if (result == Prober.Result.LISTENING) {
-                        endpoint.state().connected(System.nanoTime());
+                        endpoint.state().connected(loops.nanoTime());
                     }
                     tried.remove(endpoint.state());
                 }));

@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -94,11 +95,12 @@ public final class ProxyEngine implements ProxyServer {
     private ProxySpec spec = ProxySpec.empty();
     private Map<ListenerHandle, ListenerSpec> listenerSpecs = Map.of();
 
-    private ProxyEngine(ProxyOptions options) {
-        loops = EventLoops.start(options.socketApis(), options.eventLoops());
+    private ProxyEngine(ProxyOptions options, LongSupplier clock) {
+        loops = EventLoops.start(options.socketApis(), options.eventLoops(), clock);
         loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
-        compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer());
+        compiled = CompiledSpec.empty(
+                options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer(), clock);
         current = new AtomicReference<>(compiled.snapshot(Map.of(), ProxyTrust.NONE, Map.of()));
         context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainGracePeriod());
         listeners = new Listeners(loops, context, clients);
@@ -143,7 +145,17 @@ public final class ProxyEngine implements ProxyServer {
 
     /** Starts a proxy without listeners. */
     public static ProxyEngine create(ProxyOptions options) {
-        return new ProxyEngine(options);
+        return create(options, System::nanoTime);
+    }
+
+    /**
+     * Creates a proxy that measures the timeouts of its connections and the age of what it has learnt by another clock.
+     * Periodic work, such as health checks, still follows the real time, and so do the limits for draining.
+     *
+     * @param clock a thread-safe time source that is never behind {@link System#nanoTime()}
+     */
+    public static ProxyEngine create(ProxyOptions options, LongSupplier clock) {
+        return new ProxyEngine(options, clock);
     }
 
     @Override
@@ -251,7 +263,7 @@ public final class ProxyEngine implements ProxyServer {
      */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
-        long now = System.nanoTime();
+        long now = loops.nanoTime();
         Map<ListenerHandle, Snapshot> leaving = new HashMap<>();
         for (ListenerHandle handle : before.listeners()) {
             boolean open = listeners.handle(handle.name()) == handle;
@@ -366,7 +378,7 @@ public final class ProxyEngine implements ProxyServer {
 
     /** Returns a number that changes when an attempt to reach an endpoint fails or an endpoint's health changes. */
     public long healthFingerprint() {
-        return compiled.healthFingerprint(System.nanoTime());
+        return compiled.healthFingerprint(loops.nanoTime());
     }
 
     /**
@@ -389,7 +401,7 @@ public final class ProxyEngine implements ProxyServer {
      * shared between clients, because such bytes could be mistaken for the next client's response.
      */
     public List<Endpoint> sendingSurplus() {
-        long now = System.nanoTime();
+        long now = loops.nanoTime();
         List<Endpoint> found = new ArrayList<>();
         compiled.forEachEndpoint(endpoint -> {
             if (endpoint.state().sendsSurplus(now)) {
@@ -502,7 +514,8 @@ public final class ProxyEngine implements ProxyServer {
                         context.snapshot(),
                         boundAddresses,
                         compiled.udpListeners().map(UdpListenerSpec::name).collect(Collectors.toSet()),
-                        context.bans())
+                        context.bans(),
+                        loops.nanoTime())
                 .explain(request, labels);
     }
 
@@ -628,7 +641,7 @@ public final class ProxyEngine implements ProxyServer {
 
         @Override
         public Collection<UpstreamCondition> conditions() {
-            return compiled.conditions();
+            return compiled.conditions(loops.nanoTime());
         }
 
         @Override

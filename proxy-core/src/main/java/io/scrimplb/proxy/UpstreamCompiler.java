@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,7 @@ final class UpstreamCompiler {
     private final EndpointTokens tokens;
     private final ClientRates rates;
     private final LocalEndpoint.Finder local;
+    private final LongSupplier clock;
 
     /**
      * @param loops the number of event loops
@@ -65,7 +67,9 @@ final class UpstreamCompiler {
             TlsContextFactory tlsContexts,
             EndpointTokens tokens,
             ClientRates rates,
-            LocalEndpoint.Finder local) {
+            LocalEndpoint.Finder local,
+            LongSupplier clock) {
+        this.clock = clock;
         this.local = local;
         this.loops = loops;
         this.tlsContexts = tlsContexts;
@@ -116,7 +120,8 @@ final class UpstreamCompiler {
                         endpoint.state().counters().backend(), endpoint.state().counters());
             }
         }
-        SlowStart slowStart = slowStart(wanted, before, System.nanoTime());
+        long now = clock.getAsLong();
+        SlowStart slowStart = slowStart(wanted, before, now);
         List<Endpoint> endpoints = new ArrayList<>(specs.size());
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
@@ -135,7 +140,8 @@ final class UpstreamCompiler {
                 state = new EndpointState(
                         counters.computeIfAbsent(
                                 Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)),
-                        own);
+                        own,
+                        clock);
                 state.setSlowStart(slowStart);
             } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
                 // The endpoint is being enabled again. Ramp up its traffic slowly, because the application was probably
@@ -168,7 +174,7 @@ final class UpstreamCompiler {
             endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name(), spec.content()));
         }
 
-        Upstream.State state = before == null ? Upstream.State.create(name, loops) : before.state();
+        Upstream.State state = before == null ? Upstream.State.create(name, loops, now) : before.state();
         FilterChain filters = filters(wanted, before, problems);
         Balancer balancer =
                 Balancer.compile(wanted.policy(), wanted.split(), endpoints, state.cursor(), tokens.above(levelsBelow));

@@ -51,11 +51,12 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
      * @param withdrawn the member's endpoints that were removed from the spec but may still have requests in flight
      * @param keepAwake whether {@link MemberReports#keepAwake} is in effect
      */
-    static UpstreamUsage of(Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn, boolean keepAwake) {
+    static UpstreamUsage of(
+            Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn, boolean keepAwake, long nowNanos) {
         List<OfEndpoint> all = new ArrayList<>();
         long activity = 0;
         for (Endpoint endpoint : present) {
-            boolean waits = upstream.balancer().keepsWaiting(endpoint, System.nanoTime());
+            boolean waits = upstream.balancer().keepsWaiting(endpoint, nowNanos);
             all.add(of(endpoint, endpoint.weight() == 0 ? Role.STANDBY : waits ? Role.WAITING : Role.SERVING));
             activity += endpoint.state().counters().begun()
                     + endpoint.state().counters().ended();

@@ -252,7 +252,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         waiting.clear();
         if (result.kind() != CheckResult.Kind.UNKNOWN) {
             boolean passed = result.kind() == CheckResult.Kind.PASSED;
-            last = last.next(result, System.nanoTime());
+            last = last.next(result, loop.nanoTime());
             if (!passed) {
                 health.checkTimedOut(result.kind() == CheckResult.Kind.LATE, loop.now());
             }

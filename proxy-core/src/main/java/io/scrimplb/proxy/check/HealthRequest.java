@@ -27,14 +27,13 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.transport.address.ProxyHeader;
+import io.scrimplb.proxy.transport.loop.Deadline;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +49,7 @@ public final class HealthRequest {
     private final CheckTarget target;
     private final Consumer<CheckResult> result;
     private boolean reported;
-    private @Nullable Future<?> deadline;
+    private @Nullable Deadline deadline;
     private @Nullable Channel channel;
     private @Nullable HealthCall call;
 
@@ -90,7 +89,7 @@ public final class HealthRequest {
             }
             handler = tls.handlers(loop, endpoint.address(), timeout, handler, this::connectFailed);
         }
-        deadline = loop.executor().schedule(this::timeOut, timeout.toNanos(), TimeUnit.NANOSECONDS);
+        deadline = Deadline.start(loop, timeout, this::timeOut);
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
@@ -113,8 +112,7 @@ public final class HealthRequest {
         if (bytes != null) {
             RequestHead head = new RequestHead();
             head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
-            deadline = loop.executor()
-                    .schedule(this::timeOut, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
+            deadline = Deadline.start(loop, target.check().timeout(), this::timeOut);
             call = new HealthCall(this, FilteredRequest.copyOf(head, client, site().secure()), loop.executor(), api);
             call.onClose(this::end);
             call.start(responder);
@@ -225,10 +223,10 @@ public final class HealthRequest {
         if (call != null) {
             call.end();
         }
-        Future<?> pending = deadline;
+        Deadline pending = deadline;
         deadline = null;
         if (pending != null) {
-            pending.cancel(false);
+            pending.cancel();
         }
         Channel open = channel;
         channel = null;

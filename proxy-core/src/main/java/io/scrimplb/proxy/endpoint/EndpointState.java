@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The mutable state of an endpoint: its load, health and counters. Thread-safe. */
@@ -31,7 +32,7 @@ public final class EndpointState {
      */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
-    private final EndpointHealth health = new EndpointHealth();
+    private final EndpointHealth health;
     private final ConnectAttemptDelay connectDelay = new ConnectAttemptDelay();
     private final ResponseTime responseTime = new ResponseTime();
     private volatile boolean http1Only;
@@ -57,6 +58,12 @@ public final class EndpointState {
     private final @Nullable LocalEndpoint local;
 
     public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local) {
+        this(counters, local, System::nanoTime);
+    }
+
+    /** @param clock the clock of the event loops */
+    public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local, LongSupplier clock) {
+        this.health = new EndpointHealth(clock);
         this.counters = counters;
         this.local = local;
     }

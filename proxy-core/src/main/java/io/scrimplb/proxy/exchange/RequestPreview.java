@@ -41,6 +41,7 @@ public final class RequestPreview extends FilteredRequest {
     private final RequestHead head;
     private final InetAddress peer;
     private final boolean secure;
+    private final long nowNanos;
     private final NetworkSet trusted;
     private final List<PassedFilter> filters = new ArrayList<>();
     private @Nullable Route route;
@@ -77,7 +78,13 @@ public final class RequestPreview extends FilteredRequest {
      * @param secure whether the request would arrive over TLS
      */
     public RequestPreview(
-            Snapshot snapshot, ListenerHandle listener, RequestHead head, InetAddress peer, boolean secure) {
+            Snapshot snapshot,
+            ListenerHandle listener,
+            RequestHead head,
+            InetAddress peer,
+            boolean secure,
+            long nowNanos) {
+        this.nowNanos = nowNanos;
         this.snapshot = snapshot;
         this.listener = listener;
         this.head = head;
@@ -204,7 +211,7 @@ public final class RequestPreview extends FilteredRequest {
 
     @Override
     public long nowNanos() {
-        return System.nanoTime();
+        return nowNanos;
     }
 
     @Override

@@ -28,15 +28,22 @@ public final class Explainer {
     private final Snapshot snapshot;
     private final OpenListeners listeners;
     private final BannedClients bans;
+    private final long nowNanos;
 
     /**
      * @param bound address of every open listener, by name
      * @param udp names of the UDP listeners
      */
-    public Explainer(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp, BannedClients bans) {
+    public Explainer(
+            Snapshot snapshot,
+            Map<String, InetSocketAddress> bound,
+            Set<String> udp,
+            BannedClients bans,
+            long nowNanos) {
+        this.nowNanos = nowNanos;
         this.bans = bans;
         this.snapshot = snapshot;
-        this.listeners = new OpenListeners(snapshot, bound, udp);
+        this.listeners = new OpenListeners(snapshot, bound, udp, nowNanos);
     }
 
     /**
@@ -90,7 +97,8 @@ public final class Explainer {
                             + " of this client");
             return;
         }
-        steps.recordUpstream(new UpstreamPreview(upstream, new BalancedSession(request.client())), upstream, true);
+        steps.recordUpstream(
+                new UpstreamPreview(upstream, new BalancedSession(request.client()), nowNanos), upstream, true);
     }
 
     private void serve(HypotheticalRequest request, OpenListeners.Open open, boolean tls, ExplanationBuilder steps) {
@@ -149,7 +157,7 @@ public final class Explainer {
             return;
         }
         boolean secure = request.scheme().equals("https");
-        RequestPreview preview = new RequestPreview(snapshot, open.handle(), head, request.client(), secure);
+        RequestPreview preview = new RequestPreview(snapshot, open.handle(), head, request.client(), secure, nowNanos);
         if (bans.contains(preview.client())) {
             steps.end(LocalReply.BANNED);
             adviseUnban(preview.client(), steps);
@@ -172,7 +180,7 @@ public final class Explainer {
             steps.end(Fate.Kind.FORWARDED, "to a responder inside the load balancer");
         } else if (route != null) {
             steps.recordUpstream(
-                    new UpstreamPreview(route.upstream(), preview.view()), route.upstream(), reply == null);
+                    new UpstreamPreview(route.upstream(), preview.view(), nowNanos), route.upstream(), reply == null);
         }
     }
 }

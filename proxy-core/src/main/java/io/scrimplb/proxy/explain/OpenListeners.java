@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class OpenListeners {
     private final Snapshot snapshot;
     private final List<Open> open;
+    private final long nowNanos;
 
     /**
      * A listener that clients can connect to.
@@ -29,7 +30,8 @@ final class OpenListeners {
      */
     record Open(ListenerHandle handle, InetSocketAddress address, String protocol) {}
 
-    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp) {
+    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp, long nowNanos) {
+        this.nowNanos = nowNanos;
         this.snapshot = snapshot;
         List<Open> found = new ArrayList<>();
         for (ListenerHandle handle : snapshot.listeners()) {
@@ -102,7 +104,8 @@ final class OpenListeners {
                                 at.handle(),
                                 head,
                                 request.client(),
-                                at.protocol().equals("https"))
+                                at.protocol().equals("https"),
+                                nowNanos)
                         .route()
                 : null;
     }

@@ -55,8 +55,10 @@ final class UpstreamPreview {
     private final Set<String> chosenVersions = new HashSet<>();
     private final int choices;
     private final boolean queues;
+    private final long nowNanos;
 
-    UpstreamPreview(Upstream upstream, RequestView request) {
+    UpstreamPreview(Upstream upstream, RequestView request, long nowNanos) {
+        this.nowNanos = nowNanos;
         this.upstream = upstream.copy();
         this.request = request;
         this.choices = Math.max(
@@ -65,7 +67,7 @@ final class UpstreamPreview {
                         CHOICES,
                         MAX_EVALUATIONS / Math.max(1, upstream.endpoints().size())));
         this.queues = EndpointChoice.mustQueue(upstream);
-        pick.setTime(System.nanoTime());
+        pick.setTime(nowNanos);
         pick.limit(upstream.limits().maxInFlight());
         if (upstream.balancer().reads()) {
             upstream.balancer().read(request, pick);
@@ -97,7 +99,7 @@ final class UpstreamPreview {
         int places = EndpointChoice.awaitsRelease(upstream, pick)
                 ? QueueSpec.MAX_HELD
                 : upstream.limits().maxWaiting();
-        return EndpointChoice.mayHelpToWait(upstream, new Pick(), System.nanoTime())
+        return EndpointChoice.mayHelpToWait(upstream, new Pick(), nowNanos)
                 && upstream.queue().size() < places;
     }
 
@@ -180,7 +182,7 @@ final class UpstreamPreview {
     private List<Objection> objections(Endpoint endpoint) {
         EndpointState state = endpoint.state();
         List<Objection> all = new ArrayList<>();
-        upstream.facts(endpoint)
+        upstream.facts(endpoint, nowNanos)
                 .forEach((fact, since) ->
                         all.add(new Objection(fact.label(), reason(fact, state.health()), Optional.of(since))));
         if (all.isEmpty() && isOtherVersion(endpoint)) {
@@ -193,13 +195,12 @@ final class UpstreamPreview {
             all.add(new Objection("silent", "is currently slow to respond", Optional.empty()));
         }
         SlowStart start = state.slowStart();
-        long now = System.nanoTime();
-        if (start != null && !start.over(now)) {
-            String part = Math.round(100 * start.share(now)) + " %";
+        if (start != null && !start.over(nowNanos)) {
+            String part = Math.round(100 * start.share(nowNanos)) + " %";
             all.add(new Objection(
                     "slow-start",
                     "joined a moment ago and gets " + part + " of its usual share",
-                    Optional.of(Instant.now().minusNanos(now - start.beganNanos()))));
+                    Optional.of(Instant.now().minusNanos(nowNanos - start.beganNanos()))));
         }
         return all;
     }

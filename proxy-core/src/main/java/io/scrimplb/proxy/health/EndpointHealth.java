@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ public final class EndpointHealth {
             AtomicReferenceFieldUpdater.newUpdater(EndpointHealth.class, HealthState.class, "state");
 
     private volatile HealthState state = HealthState.INITIAL;
+    private final LongSupplier clock;
     private final EjectionState ejection = new EjectionState();
     private final StallDetector stall = new StallDetector();
     private final AtomicBoolean wakeUpAsked = new AtomicBoolean();
@@ -41,7 +43,13 @@ public final class EndpointHealth {
      */
     private volatile long releasedNanos;
 
-    private volatile long suspectedNanos = System.nanoTime() - MIN_RECHECK_INTERVAL_NANOS;
+    private volatile long suspectedNanos;
+
+    /** @param clock the clock of the event loops */
+    public EndpointHealth(LongSupplier clock) {
+        this.clock = clock;
+        this.suspectedNanos = clock.getAsLong() - MIN_RECHECK_INTERVAL_NANOS;
+    }
 
     /** Runs the health checks of one endpoint. Its methods may be called from any thread and must not block. */
     public interface Checker {
@@ -83,7 +91,7 @@ public final class EndpointHealth {
      * to {@link #checked}.
      */
     public void requireCheck() {
-        update(before -> before.withCheckDue(System.nanoTime(), Instant.now()));
+        update(before -> before.withCheckDue(clock.getAsLong(), Instant.now()));
     }
 
     /**
@@ -114,12 +122,12 @@ public final class EndpointHealth {
             after = transition.apply(before);
             backInService = before.isOutOfService() && !after.isOutOfService();
             if (backInService && checks != null) {
-                after = after.withCheckDue(System.nanoTime(), Instant.now());
+                after = after.withCheckDue(clock.getAsLong(), Instant.now());
             }
             if (before.isHeld() != after.isHeld()) {
                 // The application is stopping or starting. Forget its old failures and connections before publishing
                 // the new state, so that they are not attributed to the new process.
-                releasedNanos = System.nanoTime();
+                releasedNanos = clock.getAsLong();
                 ejection.trialPassed(releasedNanos);
                 stall.answered();
             }
@@ -132,7 +140,7 @@ public final class EndpointHealth {
             checks.resume();
         }
         if (before.isReportedReady() && !after.isReportedReady()) {
-            suspect(System.nanoTime());
+            suspect(clock.getAsLong());
         }
         if (backInService) {
             checks.restart();

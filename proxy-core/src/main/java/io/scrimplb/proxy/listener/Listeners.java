@@ -403,7 +403,7 @@ public final class Listeners {
 
     private void closeSockets(Bound gone) {
         forParents.remove(gone.spec.address().getPort(), gone);
-        gone.handle.retire();
+        gone.handle.retire(loops.nanoTime());
         closeHttp3(open -> open.handle == gone.handle);
         gone.sockets.close();
         log.info(

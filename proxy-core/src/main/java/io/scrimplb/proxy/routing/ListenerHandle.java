@@ -99,8 +99,8 @@ public final class ListenerHandle {
         return retired;
     }
 
-    public void retire() {
-        retiredNanos = System.nanoTime();
+    public void retire(long nowNanos) {
+        retiredNanos = nowNanos;
         retired = true;
     }
 

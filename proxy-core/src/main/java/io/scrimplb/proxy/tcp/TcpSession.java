@@ -51,7 +51,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private final ListenerHandle listener;
     private final Attempt attempt;
     private final long startMillis = System.currentTimeMillis();
-    private final long startNanos = System.nanoTime();
+    private final long startNanos;
     private @Nullable Upstream upstream;
     private Duration connectTimeout = Duration.ZERO;
     private long tunnelIdle;
@@ -84,6 +84,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     public TcpSession(EventLoops loops, Loop loop, ProxyContext context, ListenerHandle listener) {
         this.loops = loops;
         this.loop = loop;
+        this.startNanos = loop.nanoTime();
         this.context = context;
         this.listener = listener;
         this.attempt = new Attempt(loop, context.trials());
@@ -492,7 +493,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 endpointAddress,
                 connectNanos,
                 -1,
-                System.nanoTime() - startNanos,
+                loop.nanoTime() - startNanos,
                 attempt.retries(),
                 cause,
                 null,

@@ -7,10 +7,9 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.scrimplb.proxy.transport.loop.Deadline;
 import io.scrimplb.proxy.transport.loop.Loop;
 import java.time.Duration;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     private final TlsRecordDecoder records;
     private final SslHandler engine;
     private final Consumer<Throwable> failed;
-    private @Nullable ScheduledFuture<?> deadline;
+    private @Nullable Deadline deadline;
     private State state = State.HANDSHAKING;
     private boolean closeNotified;
 
@@ -51,11 +50,8 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        deadline = loop.executor()
-                .schedule(
-                        () -> fail(ctx, new ConnectTimeoutException("the TLS handshake timed out")),
-                        timeout.toNanos(),
-                        TimeUnit.NANOSECONDS);
+        deadline = Deadline.start(
+                loop, timeout, () -> fail(ctx, new ConnectTimeoutException("the TLS handshake timed out")));
     }
 
     @Override
@@ -94,10 +90,10 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     }
 
     private void cancel() {
-        ScheduledFuture<?> pending = deadline;
+        Deadline pending = deadline;
         deadline = null;
         if (pending != null) {
-            pending.cancel(false);
+            pending.cancel();
         }
     }
 

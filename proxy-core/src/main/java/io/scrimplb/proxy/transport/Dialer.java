@@ -18,6 +18,7 @@ import io.netty.channel.socket.DatagramChannel;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.loop.Deadline;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.MemoryLedger;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
@@ -204,9 +205,13 @@ public final class Dialer implements LocalEndpoint.Finder {
         Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(socket, dial.endpoint()))
+                        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 0)
                 : streams(through, loop, dial);
         ChannelFuture connecting = client.handler(refuses(dial.endpoint()) ? new Refusal(first) : first)
                 .connect(dial.endpoint());
+        if (through == null && connecting instanceof ChannelPromise pending) {
+            failAfter(loop, dial.timeout(), pending);
+        }
         loop.listen(connecting, done -> {
             loop.tick();
             Throwable cause = done.cause();
@@ -227,6 +232,15 @@ public final class Dialer implements LocalEndpoint.Finder {
             }
         });
         return connecting;
+    }
+
+    /** Replaces Netty's connect timeout, which does not follow the loop's clock. Netty closes the socket on failure. */
+    private static void failAfter(Loop loop, Duration timeout, ChannelPromise connecting) {
+        Deadline deadline = Deadline.start(
+                loop,
+                Duration.ofMillis(millis(timeout)),
+                () -> connecting.tryFailure(new ConnectTimeoutException("connection timed out")));
+        loop.listen(connecting, done -> deadline.cancel());
     }
 
     /** Returns an action that cancels the attempt. */

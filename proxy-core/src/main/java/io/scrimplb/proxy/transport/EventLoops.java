@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
 import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
@@ -18,11 +19,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The event loops of a proxy, and the socket API that they use. */
 public final class EventLoops implements AutoCloseable {
+
+    /** A pause of the process counts as at most this much of a wait for a loop. */
+    private static final long WAIT_STEP_MILLIS = 100;
+
+    private static final long SHUTDOWN_MILLIS = 3_000;
 
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 
@@ -31,16 +38,22 @@ public final class EventLoops implements AutoCloseable {
     private final List<Loop> loops;
     private final MemoryBudget memory;
     private final Dialer dialer;
+    private final LongSupplier clock;
 
     public EventLoops(SocketApi api, int count, KernelPipes pipes) {
+        this(api, count, pipes, System::nanoTime);
+    }
+
+    private EventLoops(SocketApi api, int count, KernelPipes pipes, LongSupplier clock) {
         ConnectFailures.initialize();
         this.api = api;
+        this.clock = clock;
         this.group = new FailFastLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
         this.dialer = new Dialer(api);
         this.memory = new MemoryBudget(count);
         List<Loop> created = new ArrayList<>(count);
         for (EventExecutor executor : group) {
-            Loop loop = new Loop(created.size(), (EventLoop) executor, pipes, memory);
+            Loop loop = new Loop(created.size(), (EventLoop) executor, pipes, memory, clock);
             executor.execute(loop::start);
             created.add(loop);
         }
@@ -59,12 +72,17 @@ public final class EventLoops implements AutoCloseable {
      * @param count the number of loops, at least 1
      */
     public static EventLoops start(List<SocketApi> inOrder, int count) {
+        return start(inOrder, count, System::nanoTime);
+    }
+
+    /** Like {@link #start(List, int)}, with another clock than {@link System#nanoTime()}. */
+    public static EventLoops start(List<SocketApi> inOrder, int count, LongSupplier clock) {
         StringBuilder excuses = new StringBuilder();
         for (SocketApi api : inOrder) {
             String missing = api.missing();
             if (missing == null) {
                 try {
-                    EventLoops started = new EventLoops(api, count, api.pipes());
+                    EventLoops started = new EventLoops(api, count, api.pipes(), clock);
                     if (!excuses.isEmpty()) {
                         log.warn("{}; {} is used instead", excuses, api);
                     }
@@ -103,6 +121,26 @@ public final class EventLoops implements AutoCloseable {
         return dialer;
     }
 
+    /** Reads the clock of the loops. */
+    public long nanoTime() {
+        return clock.getAsLong();
+    }
+
+    /**
+     * Waits for something that a loop does. A pause of the whole process, as of a virtual machine, does not use up the
+     * limit, because the loop could not work in that time either.
+     *
+     * @return false if the time ran out
+     */
+    public static boolean await(Future<?> work, long limitMillis) {
+        for (long left = limitMillis; left > 0; left -= WAIT_STEP_MILLIS) {
+            if (work.awaitUninterruptibly(WAIT_STEP_MILLIS)) {
+                return true;
+            }
+        }
+        return work.isDone();
+    }
+
     /** Runs the action for every connection, on the connection's own loop. Does not wait. */
     public void forEachSweepable(Consumer<Sweepable> action) {
         for (Loop loop : loops) {
@@ -125,7 +163,7 @@ public final class EventLoops implements AutoCloseable {
     /** Stops the loops and closes their channels. */
     @Override
     public void close() {
-        if (group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS)) {
+        if (await(group.shutdownGracefully(0, 2, TimeUnit.SECONDS), SHUTDOWN_MILLIS)) {
             loops.forEach(Loop::close);
         }
     }

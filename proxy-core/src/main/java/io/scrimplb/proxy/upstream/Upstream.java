@@ -84,13 +84,13 @@ public record Upstream(
          *
          * @param loops the number of event loops in the proxy
          */
-        public static State create(String name, int loops) {
+        public static State create(String name, int loops, long nowNanos) {
             return new State(
                     new ApplicationCounters(name, loops),
                     new RequestQueue(),
                     new RetryBudget(),
                     new AtomicInteger(),
-                    System.nanoTime());
+                    nowNanos);
         }
     }
 
@@ -238,7 +238,7 @@ public record Upstream(
     }
 
     /** Returns the current state of the queue and of each endpoint. */
-    public UpstreamCondition condition() {
+    public UpstreamCondition condition(long nowNanos) {
         return new UpstreamCondition(
                 name(),
                 queue().size(),
@@ -247,8 +247,8 @@ public record Upstream(
                                 endpoint.key().member(),
                                 endpoint.state().counters().backend(),
                                 endpoint.state().inFlight(),
-                                facts(endpoint),
-                                endpoint.state().health().liveness(System.nanoTime()) != Liveness.RUNNING))
+                                facts(endpoint, nowNanos),
+                                endpoint.state().health().liveness(nowNanos) != Liveness.RUNNING))
                         .toList());
     }
 
@@ -256,9 +256,9 @@ public record Upstream(
      * Returns the reasons for not sending requests to {@code endpoint}, and since when each has applied. Being on
      * standby is one such reason, except during a failover to this endpoint.
      */
-    public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
+    public Map<EndpointFact, Instant> facts(Endpoint endpoint, long nowNanos) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();
-        if (facts.containsKey(EndpointFact.WAITING) && !balancer.keepsWaiting(endpoint, System.nanoTime())) {
+        if (facts.containsKey(EndpointFact.WAITING) && !balancer.keepsWaiting(endpoint, nowNanos)) {
             facts.remove(EndpointFact.WAITING);
         }
         return facts;

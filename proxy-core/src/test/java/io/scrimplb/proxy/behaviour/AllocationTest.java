@@ -43,7 +43,7 @@ class AllocationTest {
                     .getBytes(StandardCharsets.US_ASCII);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private ResourceLeakDetector.Level before = ResourceLeakDetector.getLevel();
 

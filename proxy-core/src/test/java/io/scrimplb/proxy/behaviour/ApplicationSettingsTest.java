@@ -2,18 +2,22 @@ package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter.Page;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
+import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.EOFException;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +66,7 @@ class ApplicationSettingsTest {
 
         RawClient waiting = proxy.client().head("GET / HTTP/1.1", "Host: patient.test");
         arrived.join();
+        proxy.runClock();
         assertThat(proxy.client().get("other.test", "/").status()).isEqualTo(504);
         released.complete(true);
 
@@ -82,7 +87,11 @@ class ApplicationSettingsTest {
 
         RawClient session = proxy.with(RawClient.connect(proxy.address("raw")));
 
-        assertThat(proxy.client().get("a.test", "/").complete()).isFalse();
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        ReceivedBody body = client.body("GET", client.responseHead());
+        proxy.runClock();
+
+        assertThatThrownBy(body::readAllBytes).isInstanceOfAny(EOFException.class, SocketException.class);
         assertThat(session.closedWithin(PATIENCE)).isTrue();
     }
 

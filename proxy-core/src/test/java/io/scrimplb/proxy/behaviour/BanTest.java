@@ -23,6 +23,7 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -230,7 +231,8 @@ class BanTest {
         }
         for (String host : List.of("a.test", "b.test")) {
             assertThatThrownBy(() -> TlsClient.asking(host).connect(proxy.web()))
-                    .isInstanceOf(IOException.class);
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
         }
         assertThat(proxy.server().traffic().applications().stream()
                         .mapToLong(one -> one.errors(ErrorCause.BANNED))

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** An application with a single worker answers nothing while it works at a request. That is no fault. */
 class BusyEndpointTest {
+    private static final Duration CONNECT = Duration.ofMillis(100);
     private static final String DONE = "HTTP/1.1 204 No Content\r\n\r\n";
     private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
 
@@ -73,6 +74,7 @@ class BusyEndpointTest {
     @EnumSource(names = {"HTTP", "H2C"})
     @Tag(Part.TIMING)
     void aSlowRequestRunsOnceWhileNewOnesGoElsewhere(EndpointKind kind) throws IOException {
+        proxy.inRealTime();
         proxy.start(kind.spec(Stream.generate(() -> singleWorker(kind == EndpointKind.H2C))
                 .limit(4)
                 .toArray(InetSocketAddress[]::new)));
@@ -97,14 +99,22 @@ class BusyEndpointTest {
     void aRequestWaitsBeyondTheConnectTimeoutForAWorkerWhoseBacklogIsFull() throws IOException {
         ServerSocket host = proxy.with(SilentAddress.listen());
         proxy.start(SpecBuilder.webTo((InetSocketAddress) host.getLocalSocketAddress())
-                .connect(Duration.ofSeconds(1)));
+                .connect(CONNECT));
         proxy.client().send(POST);
-        proxy.with(host.accept());
+        Socket worker = proxy.with(host.accept());
+        assertThat(worker.getInputStream().read()).isEqualTo('P');
+        // The proxy first notices that the response is late, and then that the host is alive.
+        proxy.passTime(Duration.ofSeconds(2));
+        proxy.passTime(Duration.ofSeconds(2));
         SilentAddress backlog = proxy.with(SilentAddress.of(host));
 
         RawClient client = proxy.client().send(POST);
 
-        assertThat(client.silentFor(Duration.ofMillis(1_500))).isTrue();
+        await().until(() -> attempts() == 2);
+        proxy.passTime(Duration.ZERO);
+        proxy.advance(CONNECT);
+        await().until(() -> attempts() == 3);
+        assertThat(client.isSilent()).isTrue();
         backlog.answerAgain();
         proxy.with(serveInTurn(host));
         assertThat(client.response().status()).isEqualTo(204);
@@ -125,7 +135,7 @@ class BusyEndpointTest {
                 usual.timeouts(),
                 EndpointPolicy.Reuse.NEVER);
         proxy.start(SpecBuilder.web().upstream(upstream.with(withoutReuse)).route("*", "/", "app"));
-        long start = System.nanoTime();
+        long start = proxy.nanoTime();
         List<RawClient> clients = List.of(
                 proxy.client().send(POST),
                 proxy.client().send(POST),
@@ -135,10 +145,14 @@ class BusyEndpointTest {
         proxy.with(serveInTurn(host));
 
         proxy.awaitNothingInFlight();
-        assertThat(System.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
+        assertThat(proxy.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
         for (RawClient client : clients) {
             assertThat(client.response().status()).isEqualTo(204);
         }
+    }
+
+    private long attempts() {
+        return proxy.server().traffic().endpoints().iterator().next().begun();
     }
 
     /** Serves one connection until the proxy closes it, and only then the next one. */

@@ -95,8 +95,9 @@ class CleanConnectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "G", "\r\n", "\r\n\tGET\t/", "VERSION-CONTROL /", "GET\u00a0/"})
     void aBodyThatMayStillBecomeARequestEndsTheConnection(String start) throws IOException {
-        start().send("POST /public HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100\r\n\r\n" + start)
-                .response();
+        RawClient client = start().send("POST /public HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100\r\n\r\n" + start);
+        proxy.advanceUntilForwarded();
+        client.response();
 
         assertThat(endpoint.requests().get(0).head().all("Connection")).containsExactly("close");
     }

@@ -75,7 +75,7 @@ class ClientAffinityTest {
         proxy.start(spec);
         RawResponse first = get(proxy.entry(), "/");
 
-        try (ProxyEngine other = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1))) {
+        try (ProxyEngine other = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1), proxy::nanoTime)) {
             other.apply(spec.build());
             InetSocketAddress entry = other.boundListeners().get(SpecBuilder.WEB);
             for (int i = 0; i < 4; i++) {

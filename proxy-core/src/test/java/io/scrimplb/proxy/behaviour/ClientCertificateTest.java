@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -152,7 +153,8 @@ final class ClientCertificateTest {
         for (CertificateSpec shown : List.of(
                 new CertificateSpec("", ANNA.chain(), FORGED.key()), new CertificateSpec("", endless, ANNA.key()))) {
             assertThatThrownBy(() -> get(showing(shown, CLOSED).versions("TLSv1.2"), CLOSED, "/"))
-                    .isInstanceOf(IOException.class);
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
         }
         assertThat(closed.requests()).isEmpty();
     }

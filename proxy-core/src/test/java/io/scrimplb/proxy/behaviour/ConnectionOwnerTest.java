@@ -38,11 +38,12 @@ class ConnectionOwnerTest {
         }
     }
 
-    /** Uses PUT, because a POST would not take a connection that a busy machine has left idle for two seconds. */
     private static String upload(RawClient client, String lines) throws IOException {
-        return client.send("PUT / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 3\r\n" + lines + "\r\n" + BODY)
-                .response()
-                .text();
+        return send(client, lines).response().text();
+    }
+
+    private static RawClient send(RawClient client, String lines) throws IOException {
+        return client.send("PUT / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 3\r\n" + lines + "\r\n" + BODY);
     }
 
     private static String get(RawClient client) throws IOException {
@@ -107,7 +108,8 @@ class ConnectionOwnerTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient quiet = proxy.client();
         String owned = upload(quiet, "");
-        assertThat(quiet.silentFor(Duration.ofMillis(1_200))).isTrue();
+        proxy.passTime(Duration.ofMillis(1_200));
+        assertThat(quiet.isSilent()).isTrue();
 
         upload(proxy.client(), "");
 
@@ -126,11 +128,14 @@ class ConnectionOwnerTest {
         }));
         proxy.start(SpecBuilder.webTo(scarce.address()));
 
-        long start = System.nanoTime();
-        for (int i = 0; i < 3; i++) {
-            upload(proxy.client(), "");
-        }
+        long start = proxy.nanoTime();
+        upload(proxy.client(), "");
+        upload(proxy.client(), "");
+        RawClient third = send(proxy.client(), "");
+        await().until(() -> scarce.accepted() == 3);
+        proxy.passTime(Duration.ofSeconds(2));
+        assertThat(third.response().status()).isEqualTo(200);
 
-        assertThat(System.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
+        assertThat(proxy.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +53,9 @@ final class CutByTlsTest {
     private void assertCut(RawClient client) {
         seen.countDown();
 
-        assertThatThrownBy(() -> client.reader().read()).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> client.reader().read())
+                .isInstanceOf(IOException.class)
+                .isNotInstanceOf(SocketTimeoutException.class);
     }
 
     @EveryEngine

@@ -65,6 +65,12 @@ class DrainTest {
         return CompletableFuture.supplyAsync(() -> proxy.server().drain(NEVER, false));
     }
 
+    /** Time has to pass, because the proxy waits a moment for clients to close their ends. */
+    private void assertEnds(CompletableFuture<Boolean> drained) throws Exception {
+        proxy.runClock();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+    }
+
     private RawClient slowRequest() throws IOException {
         RawClient client = proxy.client();
         client.head("GET /slow HTTP/1.1", "Host: a.test");
@@ -99,7 +105,7 @@ class DrainTest {
         assertThat(response.text()).isEqualTo("done");
         assertThat(response.head().lists("Connection", "close")).isTrue();
         assertThat(client.closedWithin(PROMPTLY)).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -111,7 +117,7 @@ class DrainTest {
         CompletableFuture<Boolean> drained = drain(NEVER);
 
         assertThat(idle.closedWithin(PROMPTLY)).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -127,7 +133,7 @@ class DrainTest {
         RawResponse last = kept.get("a.test", "/");
         assertThat(last.text()).isEqualTo("done");
         assertThat(last.head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -144,7 +150,7 @@ class DrainTest {
 
         assertThat(kept.exactText(4)).isEqualTo("done");
         assertThat(kept.get("a.test", "/").head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -155,7 +161,7 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(quiet.closedWithin(PROMPTLY)).isTrue();
     }
 
@@ -170,13 +176,14 @@ class DrainTest {
         awaitRefused(address);
         int stream = kept.get("a.test", "/slow");
 
-        assertThat(kept.silentFor(Duration.ofMillis(600))).isTrue();
+        proxy.passTime(Duration.ofMillis(600));
+        assertThat(kept.silentFor(Duration.ofMillis(20))).isTrue();
         answer.countDown();
         assertThat(kept.next().is(H2Frame.GOAWAY)).isTrue();
         assertThat(kept.response(stream).text()).isEqualTo("done");
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -190,7 +197,7 @@ class DrainTest {
 
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -202,11 +209,13 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
+        await().until(() -> proxy.server().boundListeners().isEmpty());
+        proxy.passTime(Duration.ofMillis(200));
         assertThat(waiting.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
         answer.countDown();
         assertThat(waiting.response(stream).text()).isEqualTo("done");
         waiting.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -214,7 +223,7 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
 
-        assertThat(drain(Duration.ofSeconds(1)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
+        assertThat(drain(Duration.ofMillis(100)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
                 .isFalse();
         answer.countDown();
     }
@@ -234,7 +243,7 @@ class DrainTest {
         assertThat(client.exactText(5)).isEqualTo("still");
         assertThat(drained).isNotDone();
         client.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -248,7 +257,7 @@ class DrainTest {
 
         assertThat(client.response().text()).isEqualTo("done");
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(proxy.server().activeExchanges()).isZero();
     }
 
@@ -284,7 +293,7 @@ class DrainTest {
         assertThat(secure.get("a.test", "/").text()).isEqualTo("done");
         assertThat(http2.preface().send(H2Frame.settings()).fetch("a.test", "/").text())
                 .isEqualTo("done");
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -342,7 +351,7 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drain(NEVER);
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(clear.closedWithin(PROMPTLY)).isTrue();
         assertThat(secure.closedWithin(PROMPTLY)).isTrue();
     }

@@ -60,6 +60,7 @@ class EarlyAnswerTest {
         start(engine);
         RawClient client = proxy.with(TlsClient.asking("localhost").connect(proxy.web()));
         client.head("POST / HTTP/1.1", "Host: localhost", "Content-Length: " + UPLOAD_BYTES);
+        proxy.advanceUntilForwarded();
         assertThat(client.responseHead().status()).isEqualTo(413);
 
         for (int sent = 0; sent < UPLOAD_BYTES; sent += PART_BYTES) {
@@ -74,6 +75,7 @@ class EarlyAnswerTest {
         start(TlsEngine.AUTO);
         H2Client client = proxy.with(H2Client.connect(proxy.address(CLEAR)));
         int stream = client.begin("POST", "localhost", "/");
+        proxy.advanceUntilForwarded();
         H2Client.Response response = client.response(stream);
 
         for (int sent = 0; sent < UPLOAD_BYTES; sent += PART_BYTES) {
@@ -98,6 +100,7 @@ class EarlyAnswerTest {
         start(TlsEngine.AUTO);
         H2Client client = proxy.with(H2Client.connect(proxy.address(CLEAR))).answeringNothing();
         int stream = client.begin("POST", "localhost", "/chunked", "content-length: " + UPLOAD_BYTES);
+        proxy.advanceUntilForwarded();
         assertThat(client.response(stream).status()).isEqualTo(413);
 
         client.send(H2Frame.data(stream, true, new byte[0]), H2Frame.ping(1));

@@ -21,13 +21,14 @@ class ExpiredRoutesTest {
         RawClient open = proxy.client();
         assertThat(open.get("a.test", "/").text()).isEqualTo("old");
 
-        proxy.server().expireRoutesAt(System.nanoTime() - Duration.ofHours(1).toNanos());
+        proxy.server().expireRoutesAt(proxy.nanoTime() - Duration.ofHours(1).toNanos());
         open.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 4").send("body");
         RawClient session = proxy.with(RawClient.connect(proxy.address("raw")));
         session.head("GET / HTTP/1.1", "Host: a.test");
-        assertThat(open.silentFor(Duration.ofMillis(300))).isTrue();
+        proxy.passTime(Duration.ofMillis(300));
+        assertThat(open.isSilent()).isTrue();
         proxy.swap(routesTo(proxy.with(HttpEndpoint.named("new"))));
-        proxy.server().expireRoutesAt(System.nanoTime() + Duration.ofHours(1).toNanos());
+        proxy.server().expireRoutesAt(proxy.nanoTime() + Duration.ofHours(1).toNanos());
 
         assertThat(open.response().text()).isEqualTo("new");
         assertThat(session.response().text()).isEqualTo("new");

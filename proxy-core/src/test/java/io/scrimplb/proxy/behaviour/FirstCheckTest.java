@@ -107,7 +107,7 @@ class FirstCheckTest {
 
         status.set(503);
         starter.acceptAgain();
-        await().until(() -> proxy.server().failing().isEmpty());
+        proxy.advanceUntil(() -> proxy.server().failing().isEmpty());
 
         assertOnlySteadyServes();
     }
@@ -150,6 +150,7 @@ class FirstCheckTest {
     @Test
     @Tag(Part.TIMING)
     void lateChecksSteerNewClientsButEndNoSession() throws IOException {
+        proxy.inRealTime();
         HttpEndpoint busy = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/healthz") && status.get() == 0) {
                 exchange.connectionEnded();
@@ -195,6 +196,7 @@ class FirstCheckTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 10})
     void aSlowFirstCheckOfTheOnlyEndpointFailsNoRequest(int queueSize) throws IOException {
+        proxy.runClock();
         HttpEndpoint only = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/")) {
                 exchange.send(200, "served");

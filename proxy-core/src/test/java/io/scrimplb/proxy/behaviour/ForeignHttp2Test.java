@@ -27,7 +27,7 @@ class ForeignHttp2Test {
     private static final int FILE_BYTES = 3_000_000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     @TempDir
     Path directory;

@@ -29,7 +29,7 @@ class ForeignProxyHeaderTest {
     private static final String TOLD6 = "PROXY TCP6 2001:db8::7 2001:db8::1 56324 8443\r\n";
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     @TempDir
     Path directory;

@@ -25,7 +25,7 @@ class GrpcEndingsTest {
     private static final String GRPC = "content-type: application/grpc";
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private H2Endpoint endpoint;
     private H2Client client;

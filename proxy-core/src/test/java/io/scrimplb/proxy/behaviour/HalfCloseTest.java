@@ -79,6 +79,7 @@ class HalfCloseTest {
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofSeconds(1)));
 
         client.halfClose();
+        proxy.runClock();
 
         assertThat(client.untilClosed()).isEmpty();
     }

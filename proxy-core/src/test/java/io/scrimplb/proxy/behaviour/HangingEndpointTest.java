@@ -71,6 +71,7 @@ final class HangingEndpointTest {
     @Test
     @Tag(Part.TIMING)
     void oneOfThreeThatHangsGetsFewRequestsWhichAreRepeatedOnDemandAndComesBackByItself() {
+        proxy.inRealTime();
         List<EndpointSpec> endpoints = Stream.of(hanging(target -> hangs), good(), good())
                 .map(one -> SpecBuilder.endpoint(one.address(), 100, false))
                 .toList();
@@ -109,6 +110,8 @@ final class HangingEndpointTest {
         proxy.start(SpecBuilder.webTo(slow.address(), good().address()));
         CompletableFuture<Duration> waiting = CompletableFuture.supplyAsync(() -> PacedRequests.send(proxy));
 
+        await().until(() -> slow.requests() == 1);
+        proxy.passTime(Duration.ofSeconds(1));
         // The request of the proxy is the second one.
         await().until(() -> slow.requests() >= 2);
         await().during(Duration.ofSeconds(1))

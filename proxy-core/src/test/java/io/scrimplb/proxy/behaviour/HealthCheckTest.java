@@ -140,7 +140,7 @@ class HealthCheckTest {
         assertThat(seen.element().startLine()).isEqualTo("GET /healthz HTTP/1.1");
         assertThat(seen.element().lines())
                 .contains("Host: shop.example", "User-Agent: scrimp-health-check", "Connection: close");
-        assertThat(endpoint.open()).isLessThan(3);
+        await().untilAsserted(() -> assertThat(endpoint.open()).isLessThan(3));
     }
 
     @ParameterizedTest
@@ -205,6 +205,7 @@ class HealthCheckTest {
 
     @Test
     void endpointThatDoesNotAnswerInTimeIsUnhealthy() {
+        proxy.runClock();
         assertThat(faultOf(proxy.with(StallingEndpoint.withoutAnswer()).address(), Duration.ofMillis(200)))
                 .isEqualTo("GET /healthz: no response within 200 ms");
     }

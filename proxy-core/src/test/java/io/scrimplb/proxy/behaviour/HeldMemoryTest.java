@@ -149,6 +149,7 @@ class HeldMemoryTest {
     @Test
     @Tag(Part.TIMING)
     void aRefusedUploadHoldsNothingWhileItsRestIsDiscarded() throws IOException {
+        proxy.inRealTime();
         CompletableFuture<Void> refuse =
                 new CompletableFuture<Void>().orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         Socket socket = securePort(HttpEndpoint.start(exchange -> {

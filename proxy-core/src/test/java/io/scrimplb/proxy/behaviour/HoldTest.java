@@ -87,9 +87,8 @@ class HoldTest {
                     .send("hi"));
         }
         until(() -> usage(a.address()).waiting() == 20);
-        assertThat(clients.get(0).silentFor(Duration.ofMillis(600)))
-                .as("outlasts two sweeps")
-                .isTrue();
+        proxy.passTime(QueueSpec.MAX_HOLD.dividedBy(2));
+        assertThat(clients.get(0).isSilent()).isTrue();
         assertThat(a.connections()).isZero();
         hold(a.address(), Hold.NONE);
 
@@ -372,6 +371,7 @@ class HoldTest {
                 .route("*", "/", "app"));
 
         // The response without a length becomes a stream after some seconds. The request without a response never does.
+        proxy.advance(Duration.ofSeconds(10));
         until(() -> withdrawn().streams() == 2);
         assertThat(withdrawn().requests()).isEqualTo(1);
         released.complete(null);

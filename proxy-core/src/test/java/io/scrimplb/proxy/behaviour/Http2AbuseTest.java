@@ -37,7 +37,7 @@ class Http2AbuseTest {
     private static final int FLOOD = 5000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private final CountDownLatch release = new CountDownLatch(1);
     private HttpEndpoint endpoint;

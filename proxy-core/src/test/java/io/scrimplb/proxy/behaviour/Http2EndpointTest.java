@@ -36,7 +36,7 @@ class Http2EndpointTest {
     private static final long STANDING_BYTES = 32 * 1024 + 1;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private RawClient to(H2Endpoint endpoint) {
         proxy.start(SpecBuilder.webToHttp2(endpoint.address()));

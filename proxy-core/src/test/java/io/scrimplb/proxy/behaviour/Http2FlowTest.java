@@ -39,7 +39,7 @@ class Http2FlowTest {
     private static final int FRAME_BYTES = 16 * 1024;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private H2Client client(int... settings) {
         return proxy.with(H2Client.connect(proxy.web(), settings));

@@ -195,7 +195,7 @@ class Http3SuitesTest {
     @Nested
     class BackPressure {
         @RegisterExtension
-        final ProxyFixture proxy = new ProxyFixture();
+        final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
         {
             proxy.overHttp3();

@@ -156,6 +156,7 @@ final class HttpsEndpointTest {
 
     @Test
     void aHandshakeThatStallsCountsAsConnecting() throws Exception {
+        proxy.runClock();
         StallingEndpoint endpoint = proxy.with(StallingEndpoint.withoutAnswer());
         proxy.start(spec(endpoint.address(), trusting("")).connect(Duration.ofMillis(400)));
 

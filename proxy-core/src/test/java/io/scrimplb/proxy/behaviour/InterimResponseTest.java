@@ -48,6 +48,7 @@ class InterimResponseTest {
 
     @Test
     void anEndpointThatSendsInterimResponsesForEverIsCutOff() throws Exception {
+        proxy.runClock();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             while (true) {
                 exchange.raw("HTTP/1.1 103 Early Hints\r\nLink: </a.css>; rel=preload\r\n\r\n".repeat(100));

@@ -1,9 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
@@ -18,6 +20,8 @@ import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,16 +58,18 @@ final class KeyExchangeTest {
     @ParameterizedTest
     @ValueSource(strings = {"X25519MLKEM768", "x25519", "secp256r1", "secp384r1"})
     void isByAnyOfTheGroups(String group) throws Exception {
-        assertThat(agrees(group)).isTrue();
+        assertThat(failureWith(group)).isNull();
     }
 
     @ParameterizedTest
     @ValueSource(strings = "secp521r1")
     void isByNoOther(String group) throws Exception {
-        assertThat(agrees(group)).isFalse();
+        assertThat(failureWith(group))
+                .isInstanceOf(SSLHandshakeException.class)
+                .hasMessageContaining("HANDSHAKE_FAILURE");
     }
 
-    private boolean agrees(String group) throws Exception {
+    private @Nullable Throwable failureWith(String group) throws Exception {
         SslContext context = SslContextBuilder.forClient()
                 .sslProvider(SslProvider.OPENSSL)
                 .protocols("TLSv1.3")
@@ -74,10 +80,12 @@ final class KeyExchangeTest {
         var channel = new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
                 .handler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel made) {
                         engine[0] = context.newHandler(made.alloc(), "app.example", 443);
+                        engine[0].setHandshakeTimeoutMillis(PATIENCE_MILLIS);
                         made.pipeline().addLast(engine[0]);
                     }
                 })
@@ -85,7 +93,7 @@ final class KeyExchangeTest {
                 .sync()
                 .channel();
         try {
-            return engine[0].handshakeFuture().await().isSuccess();
+            return engine[0].handshakeFuture().await().cause();
         } finally {
             channel.close().sync();
         }

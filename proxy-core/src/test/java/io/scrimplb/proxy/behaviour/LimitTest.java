@@ -15,9 +15,8 @@ import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -128,6 +127,7 @@ class LimitTest {
     @Test
     @Tag(Part.TIMING)
     void aBodyThatTricklesEndsAndASlowOneDoesNot() throws Exception {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .limits(LimitSpec.defaults().withMinRate(200, Duration.ofSeconds(1))));
         RawClient trickling = proxy.client();
@@ -154,15 +154,17 @@ class LimitTest {
     /** Also gRPC calls, which are uploads of unknown length to applications with HTTP/2. */
     @Test
     void streamsOfRareEventsAreNotTooSlow() throws Exception {
+        int count = 5;
+        Semaphore due = new Semaphore(0);
         HttpEndpoint events = proxy.with(HttpEndpoint.start(exchange -> {
-            if (exchange.method().equals("POST")) {
+            if (exchange.method().equals("POST") || exchange.head().isCheck()) {
                 exchange.send(200, "received " + exchange.body().readAllBytes().length);
                 return;
             }
             exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
-            for (int i = 0; i < 25; i++) {
+            for (int i = 0; i < count; i++) {
                 exchange.raw("1\r\nx\r\n");
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+                due.acquireUninterruptibly();
             }
             exchange.raw("0\r\n\r\n");
         }));
@@ -171,16 +173,16 @@ class LimitTest {
                 .limits(LimitSpec.defaults().withMinRate(200, Duration.ofSeconds(1))));
         RawClient listening = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
         RawClient calling = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
-        AtomicInteger sent = new AtomicInteger();
-
-        await().pollInterval(Duration.ofMillis(100)).until(() -> {
+        for (int i = 0; i < count; i++) {
             calling.send("1\r\nx\r\n");
-            return sent.incrementAndGet() == 25;
-        });
+            await().until(() -> events.clientRequests() == 2);
+            proxy.passTime(Duration.ofSeconds(1));
+            due.release();
+        }
         calling.send("0\r\n\r\n");
 
-        assertThat(calling.response().text()).isEqualTo("received 25");
-        assertThat(listening.response().text()).isEqualTo("x".repeat(25));
+        assertThat(calling.response().text()).isEqualTo("received " + count);
+        assertThat(listening.response().text()).isEqualTo("x".repeat(count));
     }
 
     @Test
@@ -195,6 +197,7 @@ class LimitTest {
 
         await().pollInterval(Duration.ofMillis(50)).until(() -> {
             client.send(H2Frame.windowUpdate(slow, 1));
+            proxy.advance(Duration.ofMillis(200));
             return errors(ErrorCause.CLIENT_TIMEOUT) == 1;
         });
 
@@ -211,6 +214,7 @@ class LimitTest {
         proxy.start(SpecBuilder.webTo(streaming.address()));
         RawClient client = proxy.client();
         client.head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
+        proxy.advanceUntilForwarded();
         client.responseHead();
 
         client.send("not a chunk\r\n");
@@ -229,7 +233,9 @@ class LimitTest {
         proxy.start(SpecBuilder.webTo(streaming.address()).tunnelIdle(Duration.ofMillis(500)));
         RawClient client = proxy.client();
         client.head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
+        proxy.advanceUntilForwarded();
         client.responseHead();
+        proxy.runClock();
 
         assertThat(client.untilClosed()).isEmpty();
         assertThat(errors(ErrorCause.RESPONSE_CUT)).isZero();

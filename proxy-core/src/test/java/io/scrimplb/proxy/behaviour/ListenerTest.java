@@ -93,6 +93,7 @@ class ListenerTest {
     @Test
     @Tag(Part.TIMING)
     void manyListenersCloseTogether() {
+        proxy.inRealTime();
         SpecBuilder many = webTo("a");
         for (int i = 0; i < 20; i++) {
             many.tcp("tcp-" + i, "a");
@@ -144,7 +145,7 @@ class ListenerTest {
     @Test
     void aPortThatWasTakenIsTriedAgainWithTheNextSpec() throws Exception {
         InetSocketAddress address;
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket taken = new ServerSocket(RefusingAddress.portForLater(), 1, InetAddress.getLoopbackAddress())) {
             address = (InetSocketAddress) taken.getLocalSocketAddress();
             assertThat(proxy.startWith(webTo("a").http("taken", address).build()))
                     .hasSize(1);
@@ -256,6 +257,7 @@ class ListenerTest {
 
         proxy.swap(webTo("a").revision(2));
 
+        proxy.runClock();
         assertThat(idle.closedWithin(PROMPTLY)).isTrue();
         assertThat(other.get("a.test", "/").text()).isEqualTo("a");
     }

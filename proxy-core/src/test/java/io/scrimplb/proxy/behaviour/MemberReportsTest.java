@@ -65,6 +65,7 @@ class MemberReportsTest {
 
     @Test
     void drainingEndpointIsNotUsedEvenIfThereIsNoOther() throws Exception {
+        proxy.runClock();
         proxy.start(SpecBuilder.tcpTo(a.address()).queue(SpecBuilder.BRIEF_WAITING));
         report(a.address(), DRAINING);
 

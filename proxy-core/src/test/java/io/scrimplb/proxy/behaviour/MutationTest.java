@@ -10,8 +10,8 @@ import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -94,10 +94,10 @@ class MutationTest {
             try (RawClient client = RawClient.connect(proxy.web())) {
                 client.sendAsFarAsTaken(request.getBytes(StandardCharsets.ISO_8859_1));
                 // Some requests are incomplete now and get no response.
-                assertThat(client.untilClosedOrSilentFor(Duration.ofMillis(25)))
+                assertThat(client.halfClose().untilClosed())
                         .as("seed %d, round %d: <%s>", SEED, round, request)
                         .doesNotContain("X-Scrimp-Error: internal");
-            } catch (IOException refused) {
+            } catch (SocketException refused) {
                 // The proxy closed the connection before everything was sent.
             }
         }
@@ -120,6 +120,7 @@ class MutationTest {
 
     @EveryTransport
     void responsesWithAFewBytesChangedDoNoHarm(Transport transport) throws Exception {
+        proxy.runClock();
         AtomicReference<String> next = new AtomicReference<>("");
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.raw(next.get());
@@ -148,7 +149,7 @@ class MutationTest {
                             + response.head().all("Transfer-Encoding").size())
                     .as(context)
                     .isLessThanOrEqualTo(1);
-        } catch (java.io.EOFException | java.net.SocketException cut) {
+        } catch (java.io.EOFException | SocketException cut) {
             // After an interim response, the connection may simply end.
         } catch (IOException | RuntimeException unreadable) {
             throw new AssertionError(context, unreadable);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.transport.loop.Loop;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ class OwnPauseTest {
                     while (System.nanoTime() < end) {
                         LockSupport.parkNanos(end - System.nanoTime());
                     }
+                    proxy.advance(Duration.ofMillis(2 * Loop.SWEEP_MILLIS));
                     return null;
                 })
                 .start(SpecBuilder.webTo(a.address(), b.address()));

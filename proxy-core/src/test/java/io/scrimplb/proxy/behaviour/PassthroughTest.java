@@ -244,6 +244,7 @@ class PassthroughTest {
     @Test
     @Tag(Part.FLOODS)
     void aThousandClientsInsideTheirHellosHoldLittleAndEndWithTheDeadline() throws Exception {
+        proxy.inRealTime();
         proxy.start(to(named("app")).clientHeader(Duration.ofSeconds(4)));
         byte[] hello = hello("a.test");
         long before = directBytes();

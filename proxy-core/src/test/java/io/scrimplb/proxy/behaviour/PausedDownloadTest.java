@@ -32,7 +32,7 @@ class PausedDownloadTest {
     private static final long SEED = 7;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private final HttpEndpoint.Handler files = exchange -> {
         int size = Integer.parseInt(exchange.target().substring(1));

@@ -70,6 +70,7 @@ class PoolTest {
         assertThat(client.get("a.test", "/").text()).isEqualTo("a");
 
         proxy.swap(SpecBuilder.webTo().queue(SpecBuilder.BRIEF_WAITING).revision(2));
+        proxy.runClock();
         assertThat(client.get("a.test", "/").status()).isEqualTo(503);
         proxy.swap(SpecBuilder.webTo(endpoint.address()).revision(3));
 

@@ -615,9 +615,9 @@ class ProtectedPathsTest {
     }
 
     private long nanosToRefuse(String target) throws IOException {
-        long begin = System.nanoTime();
+        long begin = proxy.loopCpuNanos();
         assertThat(outcome(target, "X-Key: " + "z".repeat(30_000))).isEqualTo("403");
-        return System.nanoTime() - begin;
+        return proxy.loopCpuNanos() - begin;
     }
 
     private RawClient waitingRequest(String target) throws IOException {

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
@@ -28,7 +29,9 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.tunnel.TestTunnel;
+import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -38,6 +41,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
@@ -49,10 +55,18 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /**
  * Starts a proxy for one test, with clients and endpoints. After the test it closes them, checks that every exchange has ended,
  * and closes the proxy.
+ *
+ * <p>The proxy's clock stands still, so none of its timers expires, not even a fixed one. A test that needs a timer first sets the
+ * scene, and then calls {@link #runClock}, {@link #advanceUntil} or {@link #passTime}.
  */
 final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     /** Short, because every test ends with this wait. */
     private static final Duration POLL = Duration.ofMillis(5);
+
+    private static final Duration STEP = Duration.ofMillis(50);
+
+    /** A late loop reads its sockets a few times before it checks for timeouts. */
+    private static final int TURNS_OF_A_CHECK = 5;
 
     private static final int TRIES_FOR_UDP = 20;
 
@@ -60,6 +74,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     private final Deque<AutoCloseable> partners = new ArrayDeque<>();
     private final RecordingAccessLog accessLog = new RecordingAccessLog();
+    private final ProxyClock clock = new ProxyClock();
+    private boolean realTime;
     private Transport transport = Transport.AUTO;
     private int eventLoops = 1;
     private TlsEngine engine = TlsEngine.AUTO;
@@ -84,6 +100,80 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         transport = wanted;
         ThisMachine.has(wanted);
         return this;
+    }
+
+    /** Gives the proxy the real clock at {@link #start}. The methods that move the clock then have no effect. */
+    ProxyFixture inRealTime() {
+        realTime = true;
+        return this;
+    }
+
+    /** The present time of the proxy. */
+    long nanoTime() {
+        return realTime ? System.nanoTime() : clock.getAsLong();
+    }
+
+    /** Lets time pass quickly for the rest of the test, which must then hold whenever a timer expires. */
+    ProxyFixture runClock() {
+        clock.run();
+        return this;
+    }
+
+    /** Moves the clock in steps until a condition holds. At most one step comes after the event. */
+    void advanceUntil(Callable<Boolean> condition) {
+        await().pollInterval(POLL).until(() -> {
+            boolean reached = condition.call();
+            if (!reached) {
+                clock.advance(STEP);
+            }
+            return reached;
+        });
+    }
+
+    /** Ends the proxy's brief wait for the start of the first request's body. */
+    void advanceUntilForwarded() {
+        advanceUntil(this::hasAttempted);
+    }
+
+    /** Waits until the proxy has begun to connect to an endpoint. */
+    void awaitFirstAttempt() {
+        await().until(this::hasAttempted);
+        // The loop counts the attempt before it starts the timeout.
+        awaitTimers(0);
+    }
+
+    private boolean hasAttempted() {
+        return server().traffic().endpoints().stream().anyMatch(endpoint -> endpoint.begun() > 0);
+    }
+
+    /** Moves the clock at once. Any thread may call it. */
+    void advance(Duration time) {
+        clock.advance(time);
+    }
+
+    /** Moves the clock at once, and waits until each event loop has checked its timeouts. */
+    void passTime(Duration time) {
+        advance(time);
+        // A loop runs its timers in their order, so its next check comes before these.
+        awaitTimers(Loop.SWEEP_MILLIS);
+        for (int i = 0; i < TURNS_OF_A_CHECK; i++) {
+            awaitTimers(0);
+        }
+    }
+
+    private void awaitTimers(long delayMillis) {
+        server().threads().stream()
+                .map(loop -> ((EventLoop) loop).schedule(() -> {}, delayMillis, TimeUnit.MILLISECONDS))
+                .toList()
+                .forEach(timer -> timer.syncUninterruptibly());
+    }
+
+    /** The processor time that the first event loop has used. */
+    long loopCpuNanos() {
+        return CompletableFuture.supplyAsync(
+                        ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime,
+                        server().threads().get(0))
+                .join();
     }
 
     /** Sets the TLS engine for {@link #start}. */
@@ -140,7 +230,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 .withTlsEngine(engine)
                 .withFilters(filters)
                 .withDrainGracePeriod(drainGracePeriod);
-        server = ProxyEngine.create(logging ? options.withAccessLog(accessLog) : options);
+        server = ProxyEngine.create(logging ? options.withAccessLog(accessLog) : options, this::nanoTime);
         List<SpecProblem> problems = apply(spec);
         if (tries > 1 && problems.stream().anyMatch(problem -> problem.name().endsWith(Listeners.HTTP3))) {
             // The number of a free TCP port may be taken for UDP.
@@ -184,7 +274,6 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     @Override
     public void beforeEach(ExtensionContext context) {
-
         byTls = http3 || AnnotationSupport.isAnnotated(context.getRequiredTestClass(), ByTls.class);
     }
 
@@ -351,6 +440,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
             return;
         }
         try (ProxyEngine closing = server) {
+            // A request whose client has left may have to wait for a timer.
+            clock.run();
             awaitNothingInFlight();
         } finally {
             server = null;

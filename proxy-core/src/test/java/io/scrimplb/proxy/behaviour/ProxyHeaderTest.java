@@ -182,6 +182,7 @@ class ProxyHeaderTest {
     @ParameterizedTest
     @ValueSource(strings = {"P", "PROXY TCP4 192.0.2.7", "\r\n\r\n\0\r\nQUIT\n\041\021\0\377"})
     void aHeaderThatTricklesEndsWithItsDeadline(String beginning) throws Exception {
+        proxy.runClock();
         proxy.start(trusting("127.0.0.0/8").clientHeader(SHORT));
         RawClient client = proxy.client().send(beginning);
 
@@ -191,6 +192,7 @@ class ProxyHeaderTest {
 
     @Test
     void aTrustedPeerThatSaysNothingIsClosedAsAnIdleOneIs() throws Exception {
+        proxy.runClock();
         proxy.start(trusting("127.0.0.0/8").clientIdle(SHORT));
 
         assertThat(proxy.client().closedWithin(PROMPTLY)).isTrue();
@@ -203,6 +205,7 @@ class ProxyHeaderTest {
         await().until(() ->
                 proxy.server().traffic().listeners().stream().anyMatch(listener -> listener.connections() == 1));
 
+        proxy.runClock();
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
         assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
@@ -210,6 +213,7 @@ class ProxyHeaderTest {
     @Test
     @Tag(Part.FLOODS)
     void aThousandSilentPeersInsideTheirHeadersEndWithTheDeadline() throws Exception {
+        proxy.inRealTime();
         proxy.start(trusting("127.0.0.0/8").clientHeader(Duration.ofSeconds(2)));
         List<RawClient> clients = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {

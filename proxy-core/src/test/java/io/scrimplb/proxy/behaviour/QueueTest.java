@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.io.IOException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,12 +74,14 @@ final class QueueTest {
         RawClient client = sent("/");
         await().until(() -> proxy.server().failing().size() == 1);
         application.acceptAgain();
+        proxy.runClock();
 
         assertThat(client.response("POST").text()).isEqualTo("up");
     }
 
     @Test
     void aRequestThatHasWaitedInVainGets503() throws Exception {
+        proxy.runClock();
         proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, SHORT)));
 
         RawResponse response = proxy.client().get("a.test", "/");
@@ -180,8 +183,10 @@ final class QueueTest {
         CompletableFuture<Boolean> answered = CompletableFuture.supplyAsync(() -> {
             try {
                 return kind.answers(proxy);
-            } catch (IOException reset) {
+            } catch (SocketException reset) {
                 return false;
+            } catch (IOException e) {
+                throw new IllegalStateException(e);
             }
         });
         awaitActive(1);

@@ -77,7 +77,7 @@ final class QuicTest {
     private static final CertificateSpec OF_HOST = TestAuthority.SHARED.ec(HOST);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().loops(2);
+    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(2);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private HttpEndpoint app;

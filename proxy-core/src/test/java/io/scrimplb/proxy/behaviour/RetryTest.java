@@ -158,7 +158,8 @@ class RetryTest {
     @Test
     void aGetThatIsResetJustBeforeItsEndpointIsWithdrawnWaitsForTheReplacement() throws Exception {
         RawClient client = resetAndWithdraw();
-        assertThat(client.silentFor(Duration.ofMillis(1500))).isTrue();
+        proxy.passTime(Duration.ofMillis(1500));
+        assertThat(client.isSilent()).isTrue();
 
         proxy.swap(SpecBuilder.webTo(good.address()).queue(PATIENT));
 
@@ -191,6 +192,7 @@ class RetryTest {
     @ParameterizedTest
     @ValueSource(strings = {"GET", "POST"})
     void aRequestIsNotSentAgainToAnEndpointThatResetsItAndStays(String method) throws Exception {
+        proxy.runClock();
         ResettingEndpoint resetting = proxy.with(ResettingEndpoint.start());
         proxy.start(SpecBuilder.webTo(resetting.address()).queue(PATIENT));
 
@@ -215,14 +217,18 @@ class RetryTest {
         SilentAddress silent = proxy.with(SilentAddress.open());
         proxy.start(SpecBuilder.webTo(silent.address(), good.address()).connect(Duration.ofMillis(500)));
 
-        for (int round = 0; round < 2; round++) {
-            assertThat(send("POST", "hello").status()).isEqualTo(200);
-        }
+        RawClient first = proxy.client().send("POST /x HTTP/1.1\r\nHost: a.test\r\nContent-Length: 5\r\n\r\nhello");
+        proxy.awaitFirstAttempt();
+        proxy.advance(Duration.ofMillis(500));
+
+        assertThat(first.response().status()).isEqualTo(200);
+        assertThat(send("POST", "hello").status()).isEqualTo(200);
         assertThat(good.requests()).hasSize(2);
     }
 
     @Test
     void whenNoEndpointAnswersAConnectionTheClientIsToldSo() throws Exception {
+        proxy.runClock();
         SilentAddress silent = proxy.with(SilentAddress.open());
         proxy.start(SpecBuilder.webTo(silent.address()).connect(Duration.ofMillis(500)));
 
@@ -237,17 +243,21 @@ class RetryTest {
         StallingEndpoint stalling = proxy.with(StallingEndpoint.withoutAnswer());
         proxy.start(SpecBuilder.webTo(stalling.address(), stalling.address()).firstByte(Duration.ofMillis(500)));
 
-        RawResponse response = send("GET", "");
+        RawClient client = proxy.client().head("GET /x HTTP/1.1", "Host: a.test");
+        await().until(() -> stalling.requests() > 0);
+        proxy.runClock();
+
+        RawResponse response = client.response();
 
         assertThat(response.status()).isEqualTo(504);
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("upstream-timeout");
-        await().until(() -> stalling.requests() > 0);
         assertThat(stalling.requests()).isEqualTo(1);
     }
 
     @Test
     @Tag(Part.TIMING)
     void theTimeToTheFirstByteBeginsWithTheEndOfTheRequest() throws Exception {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.webTo(good.address()).firstByte(Duration.ofMillis(500)));
         RawClient client = proxy.client();
         client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5").send("he");

@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -276,7 +275,6 @@ class RewriteAndRespondTest {
 
     /** Scanning the path again for each rewrite and each suffix would take seconds for every request. */
     @Test
-    @Timeout(30)
     void rewritesDoNotMultiplyTheCostOfConditions() throws IOException {
         List<String> none = List.of();
         List<String> suffixes =
@@ -302,8 +300,8 @@ class RewriteAndRespondTest {
     }
 
     private long nanosToGet(String path) throws IOException {
-        long start = System.nanoTime();
+        long start = proxy.loopCpuNanos();
         assertThat(get(path).status()).isEqualTo(200);
-        return System.nanoTime() - start;
+        return proxy.loopCpuNanos() - start;
     }
 }

@@ -10,7 +10,6 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Prober;
-import io.scrimplb.proxy.transport.loop.Loop;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -23,9 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** When the proxy takes a request back from an endpoint and sends it to another one, and when it must not. */
 class SilentHostTest {
-    /** Long enough for event loops to check their exchanges several times. */
-    private static final Duration LOOKS = Duration.ofMillis(4 * Loop.SWEEP_MILLIS);
-
     private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
     private static final byte[] DONE = "HTTP/1.1 204 No Content\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -44,8 +40,16 @@ class SilentHostTest {
         return client;
     }
 
+    /** Lets the event loops check their exchanges several times, a second apart. */
+    private void letLoopsCheck() {
+        for (int i = 0; i < 4; i++) {
+            proxy.passTime(Duration.ofSeconds(1));
+        }
+    }
+
     private void assertAnsweredByTheSame(RawClient client, String method) throws Exception {
-        await().during(LOOKS).until(() -> proxy.server().activeExchanges() == 1);
+        letLoopsCheck();
+        assertThat(proxy.server().activeExchanges()).isOne();
         answer.complete("slow");
         assertThat(client.response(method).text()).isEqualTo("slow");
     }
@@ -92,7 +96,8 @@ class SilentHostTest {
 
         assertThat(accepts(address)).isFalse();
 
-        assertThat(client.silentFor(LOOKS)).isTrue();
+        letLoopsCheck();
+        assertThat(client.isSilent()).isTrue();
         worker.getOutputStream().write(DONE);
         assertThat(client.response("POST").status()).isEqualTo(204);
     }

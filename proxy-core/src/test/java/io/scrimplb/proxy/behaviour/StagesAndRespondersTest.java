@@ -205,6 +205,7 @@ class StagesAndRespondersTest {
 
     @Test
     void anErrorPagePassesTheStages() throws Exception {
+        proxy.runClock();
         RawResponse response = forwarding(
                         EndpointExchange::reset, transforming(Doubling::new), setting(Map.of(CORS, "*")))
                 .get("a.test", "/");
@@ -524,7 +525,7 @@ class StagesAndRespondersTest {
         proxy.start(local(call -> {
                     switch (call.request().path()) {
                         case "/throws" -> throw new IllegalStateException("on purpose");
-                        case "/silent" -> {}
+                        case "/silent" -> proxy.advance(Duration.ofSeconds(1));
                         default -> {
                             call.sendHead(200, List.of(), 3);
                             call.write(bytes(call.request().path()));

@@ -161,6 +161,7 @@ class StalledTransfersTest {
     @Test
     @Tag(Part.TIMING)
     void aBrowserOnASlowLineKeepsResponsesThatWaitForTheirTurn() throws IOException {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         int images = 60;
         int size = 1 << 20;
@@ -204,6 +205,7 @@ class StalledTransfersTest {
     @Test
     @Tag(Part.TIMING)
     void theConnectionsOfADownloadManagerSurviveAShortGap() throws IOException {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         int first = 1 << 20;
         List<RawClient> downloads = new ArrayList<>();

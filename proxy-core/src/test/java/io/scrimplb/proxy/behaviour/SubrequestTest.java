@@ -45,8 +45,11 @@ class SubrequestTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
     private static final int MAX_BODY_BYTES = 20_000;
 
-    private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
-    private final ProxyEngine service = ProxyEngine.create(ProxyOptions.defaults());
+    private static final ProxyOptions OPTIONS = ProxyOptions.defaults().withEventLoops(1);
+
+    private final ProxyClock clock = new ProxyClock();
+    private final ProxyEngine proxy = ProxyEngine.create(OPTIONS, clock);
+    private final ProxyEngine service = ProxyEngine.create(OPTIONS, clock);
 
     private final AtomicBoolean reached = new AtomicBoolean();
 
@@ -71,6 +74,7 @@ class SubrequestTest {
             String path = call.request().path().substring(1);
             if (path.equals("silent")) {
                 reached.set(true);
+                clock.advance(Duration.ofSeconds(1));
             } else {
                 // The proxy itself asks for / if the service is slow.
                 call.reply(LocalReply.of(200, "text/plain", "x".repeat(Integer.parseInt("0" + path))));
@@ -160,7 +164,7 @@ class SubrequestTest {
             try (Socket client = new Socket(HERE, port)) {
                 client.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
 
-                await().pollInterval(Duration.ofMillis(500)).until(() -> {
+                await().pollInterval(Duration.ofMillis(200)).until(() -> {
                     System.gc();
                     return !sent.isEmpty() && sent.get(0).refersTo(null);
                 });

@@ -108,6 +108,7 @@ class TcpProxyHeaderTest {
 
     @Test
     void aHeaderThatTricklesEndsWithItsDeadline() throws Exception {
+        proxy.runClock();
         proxy.start(SpecBuilder.tcpTo(echo.address()).trusted(TRUSTED).clientHeader(SHORT));
 
         assertThat(connect().send("PROXY TCP4 ").untilClosed()).isEmpty();
@@ -158,6 +159,7 @@ class TcpProxyHeaderTest {
 
     @EveryTransport
     void aTrustedPeerThatWaitsForTheEndpointToSpeakHasNoHeaderAfterAWhile(Transport transport) throws Exception {
+        proxy.runClock();
         ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.start((socket, in, said) -> {
             socket.getOutputStream().write("220 ready\r\n".getBytes(ISO_8859_1));
             in.transferTo(socket.getOutputStream());

@@ -268,10 +268,12 @@ class TcpTest {
         SilentAddress silent = proxy.with(SilentAddress.open());
         proxy.start(SpecBuilder.tcpTo(silent.address(), echo.address()).connect(Duration.ofMillis(500)));
 
-        for (int round = 0; round < 2; round++) {
-            RawClient client = connect().send("hello");
-            assertThat(client.exactText(5)).isEqualTo("hello");
-        }
+        RawClient first = connect().send("hello");
+        proxy.awaitFirstAttempt();
+        proxy.advance(Duration.ofMillis(500));
+
+        assertThat(first.exactText(5)).isEqualTo("hello");
+        assertThat(connect().send("hello").exactText(5)).isEqualTo("hello");
     }
 
     @Test
@@ -347,6 +349,7 @@ class TcpTest {
     @Test
     @Tag(Part.TIMING)
     void aSessionWithoutAByteEitherWayEnds() throws Exception {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.tcpTo(echo.address()).tunnelIdle(Duration.ofMillis(500)));
         RawClient client = connect().send("x");
         assertThat(client.exactText(1)).isEqualTo("x");

@@ -208,7 +208,7 @@ class TelemetryTest {
         client.get("gone.test", "/");
 
         await().untilAsserted(() -> {
-            long now = System.nanoTime();
+            long now = proxy.nanoTime();
             assertThat(requests("app").recent(StatusClass.SUCCESS, now)).isEqualTo(2);
             assertThat(requests("app").latencies(now).count()).isEqualTo(2);
             assertThat(endpoint(endpoint.address().getPort()).latencies(now).count())

@@ -30,6 +30,11 @@ class TimeoutTest {
 
     private final RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
 
+    private void runClockAfterFirstBytes() {
+        await().until(() -> proxy.server().traffic().listeners().iterator().next().bytesIn() > 0);
+        proxy.runClock();
+    }
+
     /** The first request of a JVM loads classes, which may take longer than {@link #SHORT}. So one is sent before the limits count. */
     private void startWarm(SpecBuilder spec) throws IOException {
         proxy.start(SpecBuilder.webTo(proxy.with(RecordingEndpoint.start()).address()));
@@ -44,6 +49,7 @@ class TimeoutTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
         RawClient client = proxy.client();
         client.send("GET / HTTP/1.1\r\nHost: a.test\r\nX-Slow: ");
+        runClockAfterFirstBytes();
 
         RawResponse response = client.response();
 
@@ -58,6 +64,7 @@ class TimeoutTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
         RawClient client = proxy.client();
         client.send("GET / HTTP/1.1\r\nHost: a.test\r\nX-Slow: ");
+        runClockAfterFirstBytes();
         AtomicBoolean closed = new AtomicBoolean();
 
         await().pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
@@ -74,6 +81,7 @@ class TimeoutTest {
     @Test
     @Tag(Part.TIMING)
     void aClientWithAClosedWindowTimesOutWhateverItSends() throws Exception {
+        proxy.inRealTime();
         HttpEndpoint early = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npart");
             exchange.body();
@@ -94,20 +102,23 @@ class TimeoutTest {
 
     @Test
     void theTimeForAHeadBeginsAnewWithEachRequest() throws Exception {
-        startWarm(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
+        proxy.start(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
-        assertThat(client.silentFor(Duration.ofMillis(1500)))
+        proxy.passTime(Duration.ofMillis(1500));
+        assertThat(client.isSilent())
                 .as("an idle connection has no head to finish")
                 .isTrue();
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
         client.send("GET / HT");
+        proxy.runClock();
         assertThat(client.response().status()).isEqualTo(408);
     }
 
     @Test
     void aConnectionOnWhichNothingIsSentIsClosedQuietly() throws Exception {
+        proxy.runClock();
         proxy.start(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT).clientHeader(SHORT));
 
         assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
@@ -120,6 +131,7 @@ class TimeoutTest {
 
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT));
+        proxy.runClock();
         assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
@@ -129,6 +141,8 @@ class TimeoutTest {
         RawClient client = proxy.client();
         client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 100").send("some");
 
+        proxy.awaitFirstAttempt();
+        proxy.runClock();
         String seen = client.untilClosed();
 
         if (!seen.isEmpty()) {
@@ -141,6 +155,7 @@ class TimeoutTest {
     @Test
     @Tag(Part.TIMING)
     void aRequestThatWaitsForItsEndpointIsNotIdle() throws Exception {
+        proxy.inRealTime();
         io.scrimplb.proxy.partners.HttpEndpoint slow =
                 proxy.with(io.scrimplb.proxy.partners.HttpEndpoint.start(exchange -> {
                     java.util.concurrent.CountDownLatch later = new java.util.concurrent.CountDownLatch(1);

@@ -277,6 +277,7 @@ final class TlsTest {
             for (byte one : begin) {
                 trickling.send(new byte[] {one});
             }
+            proxy.runClock();
             assertThat(silent.closedWithin(PROMPTLY)).isTrue();
             assertThat(trickling.closedWithin(PROMPTLY)).isTrue();
         }
@@ -289,8 +290,11 @@ final class TlsTest {
                 start(secure(EC).clientHeader(Duration.ofMillis(300)).trusted("127.0.0.0/8"));
 
         try (RawClient client = RawClient.connect(address)) {
-            assertThat(client.silentFor(Duration.ofMillis(1200))).isTrue();
+            await().until(() -> counters().connections() == 1);
+            proxy.passTime(Duration.ofMillis(1200));
+            assertThat(client.isSilent()).isTrue();
             client.send("PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n");
+            proxy.runClock();
             assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 1);
@@ -302,6 +306,7 @@ final class TlsTest {
         RawClient silent = proxy.with(RawClient.connect(address));
         await().until(() -> counters().connections() == 1);
 
+        proxy.runClock();
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
         assertThat(silent.closedWithin(PROMPTLY)).isTrue();
     }

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Endpoints behind a tunnel. {@link TunnelSuitesTest} has the protocols. */
 final class TunnelTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().loops(2);
+    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(2);
 
     private TestTunnel tunnel;
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** UDP flows. The same holds for endpoints behind a tunnel. */
 class UdpTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     final UdpEndpoint first = proxy.with(new UdpEndpoint());
     final UdpEndpoint second = proxy.with(new UdpEndpoint());

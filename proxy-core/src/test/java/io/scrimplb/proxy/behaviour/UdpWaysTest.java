@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** UDP flows whose way changes or has several parts: another process, another tunnel, a child in a tree. */
 class UdpWaysTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     private final UdpEndpoint application = proxy.with(new UdpEndpoint());
 

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.MachineDelay;
@@ -68,6 +67,7 @@ final class UnreachableEndpointTest {
     @EnumSource
     @Tag(Part.TIMING)
     void anAddressThatDoesNotRespondCostsTheFirstRequestAMomentAndLaterOnesNothing(EndpointKind kind) throws Exception {
+        proxy.inRealTime();
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
         startWarm(kind);
         proxy.swap(kind.spec(silent, kind.start(proxy)));
@@ -89,6 +89,7 @@ final class UnreachableEndpointTest {
     @Test
     @Tag(Part.TIMING)
     void oneOfThreeAddressesThatDoesNotRespondNeverCostsASecond() throws IOException {
+        proxy.inRealTime();
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
         startWarm(EndpointKind.HTTP);
         proxy.swap(SpecBuilder.webTo(EndpointKind.HTTP.start(proxy), silent, EndpointKind.HTTP.start(proxy)));
@@ -115,7 +116,7 @@ final class UnreachableEndpointTest {
 
         restarting.acceptAgain();
 
-        await().until(() -> proxy.server().failing().isEmpty());
+        proxy.advanceUntil(() -> proxy.server().failing().isEmpty());
         assertThat(restarting.requests()).isZero();
         assertThat(client.get("a.test", "/").text() + client.get("a.test", "/").text())
                 .contains("restarted");

@@ -42,7 +42,7 @@ class UnreadBodyTest {
             """;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture();
+    final ProxyFixture proxy = new ProxyFixture().inRealTime();
 
     @TempDir
     Path directory;

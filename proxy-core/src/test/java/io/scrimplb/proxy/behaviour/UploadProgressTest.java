@@ -23,6 +23,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class UploadProgressTest {
     private static final int RESERVED_FRAME = 0x40;
 
+    /** The proxy's time between two sends. */
+    private static final Duration STEP = Duration.ofMillis(100);
+
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
@@ -36,6 +39,7 @@ class UploadProgressTest {
     private void repeatUntilTimeout(Runnable send) {
         await().pollInterval(Duration.ofMillis(50)).until(() -> {
             send.run();
+            proxy.advance(STEP);
             return proxy.server().traffic().applications().stream()
                     .anyMatch(application -> application.errors(ErrorCause.CLIENT_TIMEOUT) > 0);
         });
@@ -105,6 +109,7 @@ class UploadProgressTest {
 
         await().pollInterval(Duration.ofMillis(50)).until(() -> {
             client.sendAsFarAsTaken(H2Frame.data(stream, false, ""));
+            proxy.advance(STEP);
             return proxy.server().traffic().applications().stream()
                     .anyMatch(application -> application.errors(ErrorCause.TUNNEL_IDLE) > 0);
         });

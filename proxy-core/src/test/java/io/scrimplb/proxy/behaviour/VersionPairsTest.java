@@ -90,7 +90,9 @@ class VersionPairsTest {
 
     private HttpEndpoint endpoint(HttpEndpoint.Handler handler) {
         return proxy.with(HttpEndpoint.start(exchange -> {
-            heads.add(exchange.head());
+            if (!exchange.head().isCheck()) {
+                heads.add(exchange.head());
+            }
             handler.handle(exchange);
         }));
     }
@@ -517,7 +519,7 @@ class VersionPairsTest {
         AtomicInteger asked = new AtomicInteger();
         RawClient client = to(endpoint(exchange -> {
             exchange.body().readAllBytes();
-            asked.incrementAndGet();
+            asked.addAndGet(exchange.head().isCheck() ? 0 : 1);
             exchange.reset();
         }));
 
@@ -527,6 +529,7 @@ class VersionPairsTest {
         assertThat(response.status()).isEqualTo(502);
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("upstream-reset");
         assertThat(asked).hasValue(1);
+        proxy.runClock();
         assertThat(client.get("a.test", "/").status()).isEqualTo(502);
     }
 
@@ -547,6 +550,7 @@ class VersionPairsTest {
     void anEndpointThatDoesNotAnswerInTimeIsA504AndLeftAlone() throws Exception {
         CountDownLatch ended = new CountDownLatch(1);
         HttpEndpoint endpoint = endpoint(exchange -> {
+            proxy.runClock();
             if (exchange.connectionEnded()) {
                 ended.countDown();
             }

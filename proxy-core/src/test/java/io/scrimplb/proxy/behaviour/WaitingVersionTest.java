@@ -194,7 +194,11 @@ class WaitingVersionTest {
         try {
             proxy.client().head("GET / HTTP/1.1", "Host: a.test");
 
-            await().during(Duration.ofSeconds(2)).until(() -> !factsOfNew().isEmpty());
+            proxy.awaitFirstAttempt();
+            for (int i = 0; i < 4; i++) {
+                proxy.passTime(Duration.ofSeconds(1));
+                assertThat(factsOfNew()).isNotEmpty();
+            }
         } finally {
             ended.complete(null);
         }

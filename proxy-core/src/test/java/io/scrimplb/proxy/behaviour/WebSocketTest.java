@@ -264,6 +264,7 @@ class WebSocketTest {
         RawClient client = proxy.client().send(HANDSHAKE);
         assertThat(client.responseHead().status()).isEqualTo(101);
 
+        proxy.runClock();
         assertThat(client.closedWithin(PROMPTLY)).isTrue();
         await().until(() -> endpoint.open() == 0);
     }
@@ -271,6 +272,7 @@ class WebSocketTest {
     @Test
     @Tag(Part.TIMING)
     void aSessionIsNotHeldToTheTimeoutsOfRequests() throws Exception {
+        proxy.inRealTime();
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .clientIdle(Duration.ofMillis(500))
                 .clientHeader(Duration.ofMillis(500))

@@ -135,7 +135,7 @@ final class UpstreamPreviewTest {
     private void assertTrue(Upstream upstream) {
         for (String path : List.of("/", "/a", "/b", "/c")) {
             Request request = new Request(path);
-            UpstreamStep explained = new UpstreamPreview(upstream, request).step();
+            UpstreamStep explained = new UpstreamPreview(upstream, request, System.nanoTime()).step();
             List<Double> real = real(upstream, request);
             for (int i = 0; i < real.size(); i++) {
                 EndpointStep endpoint = explained.endpoints().get(i);
@@ -187,7 +187,7 @@ final class UpstreamPreviewTest {
 
         assertTrue(upstream);
 
-        assertThat(new UpstreamPreview(upstream, new Request("/")).step().endpoints())
+        assertThat(new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step().endpoints())
                 .extracting(EndpointStep::candidate)
                 .containsExactly(true, false);
     }
@@ -202,7 +202,7 @@ final class UpstreamPreviewTest {
 
         assertTrue(upstream);
 
-        UpstreamStep step = new UpstreamPreview(upstream, new Request("/")).step();
+        UpstreamStep step = new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step();
         assertThat(step.choice()).contains("CPU and memory fit");
         assertThat(step.endpoints())
                 .extracting(endpoint -> endpoint.rating().orElseThrow().value())
@@ -214,7 +214,7 @@ final class UpstreamPreviewTest {
     void explainingChangesNothing(BalancePolicy policy) {
         Upstream upstream = upstream(policy, QueueSpec.DEFAULT, endpoint(1, 100), endpoint(2, 100), endpoint(3, 100));
 
-        new UpstreamPreview(upstream, new Request("/")).step();
+        new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step();
 
         assertThat(cursor).as("position of the round robin").hasValue(0);
         assertThat(upstream.endpoints())
@@ -236,7 +236,7 @@ final class UpstreamPreviewTest {
         endpoint.state().attemptBegun();
         Upstream upstream = upstream(BalancePolicy.P2C, new QueueSpec(1, 10, Duration.ofSeconds(1)), endpoint);
 
-        UpstreamPreview preview = new UpstreamPreview(upstream, new Request("/"));
+        UpstreamPreview preview = new UpstreamPreview(upstream, new Request("/"), System.nanoTime());
 
         assertThat(preview.mustWait()).isTrue();
         assertThat(preview.step().endpoints().get(0).objections())

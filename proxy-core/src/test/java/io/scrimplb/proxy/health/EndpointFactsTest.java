@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class EndpointFactsTest {
-    private final EndpointHealth health = new EndpointHealth();
+    private final EndpointHealth health = new EndpointHealth(System::nanoTime);
 
     @Test
     void everyFactButWaitingMakesTheEndpointUnfitAndEndsByItself() {
@@ -102,7 +102,7 @@ final class EndpointFactsTest {
 
     @Test
     void anEndpointThatWaitsIsFitToStepIn() {
-        EndpointHealth waiting = new EndpointHealth();
+        EndpointHealth waiting = new EndpointHealth(System::nanoTime);
 
         waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, true, true, false));
         assertThat(waiting.facts()).containsOnlyKeys(EndpointFact.WAITING);

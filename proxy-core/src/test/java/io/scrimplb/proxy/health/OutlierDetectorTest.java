@@ -88,7 +88,7 @@ final class OutlierDetectorTest {
     @Test
     void onlyAPartOfTheEndpointsMayBeAside() {
         List<EndpointHealth> all =
-                List.of(new EndpointHealth(), new EndpointHealth(), new EndpointHealth(), new EndpointHealth());
+                List.of(new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime));
         EndpointHealth last = all.get(3);
 
         assertThat(OutlierDetector.mayEject(last, all, 50)).isTrue();
@@ -103,8 +103,8 @@ final class OutlierDetectorTest {
 
     @Test
     void theLastEndpointThatAcceptsConnectionsStaysInUse() {
-        EndpointHealth dead = new EndpointHealth();
-        EndpointHealth last = new EndpointHealth();
+        EndpointHealth dead = new EndpointHealth(System::nanoTime);
+        EndpointHealth last = new EndpointHealth(System::nanoTime);
         dead.ejection().eject(EjectionReason.UNREACHABLE, 0);
 
         assertThat(OutlierDetector.mayEject(last, List.of(dead, last), 50)).isFalse();

@@ -216,6 +216,11 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
+    /** Whether neither a byte nor the end of the connection has arrived so far. */
+    public boolean isSilent() throws IOException {
+        return silentFor(Duration.ofMillis(20));
+    }
+
     /** Whether neither a byte nor the end of the connection arrives for this long. */
     public boolean silentFor(Duration time) throws IOException {
         socket.setSoTimeout((int) time.toMillis());

@@ -27,7 +27,7 @@ final class Tables {
                 null,
                 Upstream.plain(
                         new UpstreamSpec(upstream, BalancePolicy.P2C, List.of()),
-                        Upstream.State.create(upstream, 1),
+                        Upstream.State.create(upstream, 1, System.nanoTime()),
                         List.of(),
                         Balancer.compile(BalancePolicy.P2C, List.of(), new AtomicInteger(), EndpointTokens.OPEN)),
                 new RequestCounters(upstream, "web", 1));

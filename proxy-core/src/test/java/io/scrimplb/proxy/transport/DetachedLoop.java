@@ -19,7 +19,7 @@ public final class DetachedLoop {
     }
 
     public static Loop make(MemoryBudget budget) {
-        return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget);
+        return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget, System::nanoTime);
     }
 
     /** Releases the loop's buffers. */

@@ -54,7 +54,7 @@ public final class LingeringClose extends SweepableHandler {
     public static void start(
             Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
         LingeringClose closing = new LingeringClose(loop, channel, lingers, stallNanos, mayPause);
-        closing.watch.restart(System.nanoTime());
+        closing.watch.restart(loop.nanoTime());
         channel.pipeline().addLast(closing);
         loop.addToSweep(closing);
         channel.closeFuture().addListener(done -> loop.removeFromSweep(closing));
@@ -166,7 +166,7 @@ public final class LingeringClose extends SweepableHandler {
             return;
         }
         flushed = true;
-        flushedNanos = System.nanoTime();
+        flushedNanos = loop.nanoTime();
         watch.restart(flushedNanos);
         // Discard input before it reaches the TLS handler. OpenSSL treats input after a shutdown as an error, which
         // would close the connection too early.
@@ -181,7 +181,7 @@ public final class LingeringClose extends SweepableHandler {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             ReferenceCountUtil.release(message);
-            watch.restart(System.nanoTime());
+            watch.restart(loop.nanoTime());
         }
     }
 

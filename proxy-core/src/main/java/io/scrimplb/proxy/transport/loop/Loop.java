@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ public final class Loop {
 
     private final int index;
     private final EventLoop executor;
+    private final LongSupplier clock;
     private final ReceiveBuffer receiving = new ReceiveBuffer();
     private final SendBuffer sending;
     private final SendBuffer encrypting;
@@ -58,18 +60,22 @@ public final class Loop {
     /** Whether the next periodic check is scheduled. The timer stops while there is nothing to check. */
     private boolean sweeping;
 
-    private long nowNanos = System.nanoTime();
-    private long failureLoggedNanos = nowNanos - LOG_INTERVAL_NANOS;
+    private long nowNanos;
+    private long failureLoggedNanos;
 
     private final AtomicInteger connections = new AtomicInteger();
 
     /**
      * @param pipes shared by all loops of the proxy
      * @param budget shared by all loops of the proxy
+     * @param clock a time source such as {@link System#nanoTime()}
      */
-    public Loop(int index, EventLoop executor, KernelPipes pipes, MemoryBudget budget) {
+    public Loop(int index, EventLoop executor, KernelPipes pipes, MemoryBudget budget, LongSupplier clock) {
         this.index = index;
         this.executor = executor;
+        this.clock = clock;
+        this.nowNanos = clock.getAsLong();
+        this.failureLoggedNanos = nowNanos - LOG_INTERVAL_NANOS;
         this.pipes = pipes;
         this.memory = new MemoryLedger(this, budget);
         this.sending = new SendBuffer(true);
@@ -140,16 +146,21 @@ public final class Loop {
 
     /** Refreshes the cached time that {@link #now} returns. Called at the start of each event. */
     public long tick() {
-        nowNanos = System.nanoTime();
+        nowNanos = nanoTime();
         return nowNanos;
     }
 
+    /** Reads the clock, bypassing the cache. May be called from any thread. */
+    public long nanoTime() {
+        return clock.getAsLong();
+    }
+
     /**
-     * Returns a cached {@link System#nanoTime()} value. The cache is refreshed at the start of an event and at every
+     * Returns a cached {@link #nanoTime} value. The cache is refreshed at the start of an event and at every
      * periodic check. Without it, clock reads would cost more per request than parsing does.
      */
     public long now() {
-        return sweeping ? nowNanos : System.nanoTime();
+        return sweeping ? nowNanos : nanoTime();
     }
 
     /** Returns this loop's zero-based index, which also selects its counters. */

@@ -274,7 +274,7 @@ public final class ListeningSockets implements BoundPort {
     }
 
     static void await(ChannelFuture step) throws IOException {
-        if (!step.awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+        if (!EventLoops.await(step, TIMEOUT_MILLIS)) {
             throw new IOException("the system did not respond in time");
         }
         Throwable cause = step.cause();
@@ -350,8 +350,7 @@ public final class ListeningSockets implements BoundPort {
     @Override
     public void close() {
         if (shared) {
-            sockets.forEach(
-                    socket -> socket.channel().close().awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
+            sockets.forEach(socket -> EventLoops.await(socket.channel().close(), TIMEOUT_MILLIS));
             return;
         }
         accept();
@@ -359,14 +358,12 @@ public final class ListeningSockets implements BoundPort {
             socket.channel().eventLoop().execute(() -> socket.acceptor().closeWhenEmpty(socket.channel()));
         }
         for (Socket socket : sockets) {
-            socket.channel().closeFuture().awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            EventLoops.await(socket.channel().closeFuture(), TIMEOUT_MILLIS);
             if (loops.api() == SocketApi.NIO) {
                 // The JDK does not release the port until the selector runs again. Scheduled tasks run after the
                 // selector, so schedule an empty task and wait for it.
-                socket.channel()
-                        .eventLoop()
-                        .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)
-                        .awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                EventLoops.await(
+                        socket.channel().eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS), TIMEOUT_MILLIS);
             }
         }
     }

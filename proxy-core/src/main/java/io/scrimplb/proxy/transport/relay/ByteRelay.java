@@ -147,7 +147,7 @@ public final class ByteRelay extends AbstractSweepable {
      * @param fromEndpoint what was already read from the endpoint
      */
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
-        watch.restart(System.nanoTime());
+        watch.restart(loop.nanoTime());
         if (endpoint instanceof WindowLender.Borrower borrower) {
             borrower.borrowFor(ClientAddresses.clientKey(client));
         }
@@ -347,7 +347,7 @@ public final class ByteRelay extends AbstractSweepable {
     private void close(Ending how) {
         clientSide.stopSplicing();
         endpointSide.stopSplicing();
-        watch.restart(System.nanoTime());
+        watch.restart(loop.nanoTime());
         for (Channel channel : new Channel[] {client, endpoint}) {
             if (!channel.isActive()) {
                 channel.close();
