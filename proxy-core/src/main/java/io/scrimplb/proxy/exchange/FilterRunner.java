@@ -30,14 +30,15 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.tls.ClientCertificate;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.address.NetworkSet;
+import io.scrimplb.proxy.transport.loop.Deadline;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -120,8 +121,7 @@ final class FilterRunner extends FilteredRequest {
         long delayNanos = stream().startDelayNanos();
         if (delayNanos > 0) {
             HeldRequest waiting = suspend(() -> {});
-            var unused =
-                    loop.executor().schedule(() -> waiting.resume(passing -> null), delayNanos, TimeUnit.NANOSECONDS);
+            Deadline.start(loop, Duration.ofNanos(delayNanos), () -> waiting.resume(passing -> null));
             return false;
         }
         return finish(mayBegin());

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.AbstractSweepable;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.loop.Loop;
@@ -388,7 +389,7 @@ public final class UdpPort extends AbstractSweepable implements DatagramService 
     /** Runs a task on the event loop and waits for it. Returns whether it succeeded within the timeout. */
     private boolean await(Runnable task) {
         Future<?> running = loop.executor().submit(task);
-        running.awaitUninterruptibly(CALL_SECONDS, TimeUnit.SECONDS);
+        EventLoops.await(running, TimeUnit.SECONDS.toMillis(CALL_SECONDS));
         if (running.cause() != null) {
             log.error("could not hand over or close the flows of {}", listener.name(), running.cause());
         }

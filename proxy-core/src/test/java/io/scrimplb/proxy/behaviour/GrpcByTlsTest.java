@@ -62,7 +62,7 @@ final class GrpcByTlsTest {
             .build();
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private final Set<SocketAddress> connections = ConcurrentHashMap.newKeySet();
 

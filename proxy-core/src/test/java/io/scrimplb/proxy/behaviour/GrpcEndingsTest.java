@@ -24,9 +24,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How gRPC calls end, frame by frame: statuses, resets, cancellations and silence. */
 class GrpcEndingsTest {
     private static final String GRPC = "content-type: application/grpc";
+    private static final Duration MOMENT = Duration.ofMillis(20);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private H2Endpoint endpoint;
     private H2Client client;
@@ -165,7 +166,9 @@ class GrpcEndingsTest {
             for (int i = 0; i < cancels.length; i++) {
                 cancels[i] = H2Frame.reset(call("/"), H2Frame.CANCEL);
             }
-            assertThat(client.stillServes().silentFor(Duration.ofMillis(300))).isTrue();
+            client.stillServes();
+            proxy.passTime(Duration.ofMillis(300));
+            assertThat(client.silentFor(MOMENT)).isTrue();
             client.send(cancels);
         }
 
@@ -187,7 +190,8 @@ class GrpcEndingsTest {
             }
             gateway.add(client.stillServes());
         }
-        assertThat(client.silentFor(Duration.ofMillis(1_200))).isTrue();
+        proxy.passTime(Duration.ofMillis(1_200));
+        assertThat(client.silentFor(MOMENT)).isTrue();
 
         for (H2Client connection : gateway) {
             connection.close();
@@ -221,6 +225,7 @@ class GrpcEndingsTest {
     @Test
     @Tag(Part.TIMING)
     void aSilentConnectionKeepsItsCallsButGetsNoNewOnesAndNoPing() throws Exception {
+        proxy.inRealTime();
         start(exchange -> {
             if (exchange.number() == 1) {
                 exchange.send(200, "first");

@@ -62,7 +62,7 @@ class GrpcTest {
     private static final MethodDescriptor<String, String> UNKNOWN = method("Unknown", MethodType.UNARY);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private final CountDownLatch cancelled = new CountDownLatch(1);
     private final AtomicReference<Metadata> seen = new AtomicReference<>(new Metadata());

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Attacks on HTTP/2, named after their CVE if there is one. A second client must be served before, during and after each. */
@@ -39,7 +40,7 @@ class Http2AbuseTest {
     private static final int FLOOD = 5000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private final CountDownLatch release = new CountDownLatch(1);
     private HttpEndpoint endpoint;
@@ -47,7 +48,10 @@ class Http2AbuseTest {
     private H2Client attacker;
 
     @BeforeEach
-    void begin() throws Exception {
+    void begin(TestInfo test) throws Exception {
+        if (test.getTags().contains(Part.TIMING)) {
+            proxy.inRealTime();
+        }
         endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/held")) {
                 try {
@@ -180,6 +184,8 @@ class Http2AbuseTest {
             int stream = attacker.begin("GET", "a.test", "/");
             attacker.send(H2Frame.reset(stream, H2Frame.CANCEL));
         }
+        attacker.stillServes();
+        proxy.runClock();
 
         assertThat(attacker.fetch("a.test", "/").text()).isEqualTo("fine");
     }
@@ -199,6 +205,8 @@ class Http2AbuseTest {
                 attacker.send(H2Frame.reset(picture, H2Frame.CANCEL));
             }
         }
+        attacker.stillServes();
+        proxy.runClock();
         release.countDown();
 
         assertThat(attacker.response(waiting).text()).isEqualTo("fine");
@@ -213,16 +221,17 @@ class Http2AbuseTest {
             return null;
         };
         proxy.swap(SpecBuilder.webTo(endpoint.address()).filters(counts).revision(2));
-        long start = System.nanoTime();
+        long start = proxy.nanoTime();
 
         for (int i = 0; i < 900; i++) {
             attacker.send(H2Frame.reset(attacker.get("a.test", "/held"), H2Frame.CANCEL));
         }
         int upload = attacker.begin("POST", "a.test", "/");
-        attacker.send(H2Frame.data(upload, true, (byte) 1));
+        attacker.send(H2Frame.data(upload, true, (byte) 1)).stillServes();
+        proxy.advance(Duration.ofMillis(250));
 
         assertThat(attacker.response(upload).text()).isEqualTo("fine");
-        long quarterSeconds = 1 + (System.nanoTime() - start) / 250_000_000;
+        long quarterSeconds = 1 + (proxy.nanoTime() - start) / 250_000_000;
         assertThat((long) begun.get()).isLessThanOrEqualTo(128 * (1 + quarterSeconds));
     }
 
@@ -454,6 +463,7 @@ class Http2AbuseTest {
         H2Client slow = proxy.with(H2Client.connect(proxy.web()));
         slow.stillServes();
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientHeader(Duration.ofMillis(300)));
+        proxy.runClock();
         slow.send(H2Frame.of(H2Frame.HEADERS, 0, 1, get("/")));
 
         assertThat(slow.ended()).isIn(H2Frame.NO_ERROR, -1);
@@ -506,6 +516,7 @@ class Http2AbuseTest {
         idle.stillServes();
         idle.send(H2Frame.ping(1));
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(400)));
+        proxy.runClock();
 
         assertThat(idle.ended()).isEqualTo(H2Frame.NO_ERROR);
         proxy.swap(SpecBuilder.webTo(endpoint.address()));

@@ -26,7 +26,7 @@ class Http2ConformanceTest {
     private static final int ANY = -2;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private static Arguments refused(String section, List<H2Frame> frames, Integer... codes) {
         return Arguments.of(section, frames, List.of(codes));

@@ -36,7 +36,7 @@ class Http2EndpointTest {
     private static final long STANDING_BYTES = 32 * 1024 + 1;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private RawClient to(H2Endpoint endpoint) {
         proxy.start(SpecBuilder.webToHttp2(endpoint.address()));
@@ -465,6 +465,8 @@ class Http2EndpointTest {
         RawClient first = proxy.client().head("GET /1 HTTP/1.1", "Host: a.test");
         await().until(() -> proxy.server().activeExchanges() == 1);
         RawClient second = proxy.client().head("GET /2 HTTP/1.1", "Host: a.test");
+        await().until(() -> proxy.server().activeExchanges() == 2 && silent.requests() == 1);
+        proxy.runClock();
 
         assertThat(second.response().status()).isIn(502, 504);
         assertThat(first.response().status()).isEqualTo(504);

@@ -39,7 +39,7 @@ class Http2FlowTest {
     private static final int FRAME_BYTES = 16 * 1024;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private H2Client client(int... settings) {
         return proxy.with(H2Client.connect(proxy.web(), settings));
@@ -100,6 +100,7 @@ class Http2FlowTest {
         await().until(() -> endpoint.clientRequests() == 1);
 
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(500)));
+        proxy.runClock();
 
         await("the end of the response").until(() -> {
             deaf.sendAsFarAsTaken(H2Frame.ping(1));
@@ -182,6 +183,7 @@ class Http2FlowTest {
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(response.text()).isEqualTo("too much");
+        proxy.runClock();
         assertThat(client.next(H2Frame.RST_STREAM, stream).errorCode()).isEqualTo(H2Frame.NO_ERROR);
         assertThat(client.fetch("a.test", "/").status()).isEqualTo(413);
     }
@@ -194,6 +196,7 @@ class Http2FlowTest {
         }));
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         H2Client client = client();
+        proxy.runClock();
         List<Integer> streams = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             int stream = client.begin("POST", "a.test", "/");
@@ -264,6 +267,7 @@ class Http2FlowTest {
     @Test
     @Tag(Part.TIMING)
     void theWindowOfAFastUploadFromFarAwayGrows() throws Exception {
+        proxy.inRealTime();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
                 200, String.valueOf(exchange.body().transferTo(java.io.OutputStream.nullOutputStream())))));
         proxy.start(SpecBuilder.webTo(endpoint.address()));
@@ -361,6 +365,7 @@ class Http2FlowTest {
         H2Frame first = client.next(H2Frame.GOAWAY, 0);
         assertThat(first.number()).isEqualTo(Integer.MAX_VALUE);
         assertThat(first.errorCode()).isEqualTo(H2Frame.NO_ERROR);
+        proxy.runClock();
         H2Frame second = client.next(H2Frame.GOAWAY, 0);
         assertThat(second.number()).isEqualTo(stream);
         release.countDown();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Invalid messages of an HTTP/2 endpoint (RFC 9113, 8.1 and 8.3.2), and what happens to its connection. */
 class Http2MalformedResponseTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     /** Sends something instead of a response. */
     interface Fault {

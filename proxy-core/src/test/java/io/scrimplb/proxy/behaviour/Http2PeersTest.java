@@ -26,7 +26,7 @@ class Http2PeersTest {
     private static final int BODY_BYTES = 1_000_000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     @TempDir
     Path directory;

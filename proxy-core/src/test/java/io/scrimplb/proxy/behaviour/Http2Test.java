@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** HTTP/2 clients with prior knowledge and an HTTP/1.1 endpoint. */
 class Http2Test {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private H2Client client(int... settings) {
         return proxy.with(H2Client.connect(proxy.web(), settings));

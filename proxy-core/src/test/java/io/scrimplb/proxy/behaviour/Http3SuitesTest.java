@@ -195,7 +195,7 @@ class Http3SuitesTest {
     @Nested
     class BackPressure {
         @RegisterExtension
-        final ProxyFixture proxy = new ProxyFixture().inRealTime();
+        final ProxyFixture proxy = new ProxyFixture();
 
         {
             proxy.overHttp3();

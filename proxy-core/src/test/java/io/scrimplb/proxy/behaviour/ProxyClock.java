@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
  * The clock of a proxy under test. It stands still until the test moves it, so no timer of the proxy expires because the
  * machine is busy. Each reading is a nanosecond later than the last, so events keep their order. Thread-safe.
  */
-final class ProxyClock implements LongSupplier {
+public final class ProxyClock implements LongSupplier {
     /** Even {@code PATIENCE} at this speed is shorter than {@code NEVER}. */
     private static final int RUNNING_SPEED = 10;
 
@@ -26,12 +26,12 @@ final class ProxyClock implements LongSupplier {
         return nanos;
     }
 
-    synchronized void advance(Duration time) {
+    public synchronized void advance(Duration time) {
         nanos += time.toNanos();
     }
 
     /** Lets time pass by itself, and faster than the real time. */
-    synchronized void run() {
+    public synchronized void run() {
         realNanos = System.nanoTime();
         speed = RUNNING_SPEED;
     }

@@ -58,7 +58,7 @@ final class QuicAbuseTest {
     private static final int LARGE = 1_000_000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(1);
+    final ProxyFixture proxy = new ProxyFixture().loops(1);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private InetSocketAddress endpoint;

@@ -78,7 +78,7 @@ final class QuicTest {
     private static final CertificateSpec OF_HOST = TestAuthority.SHARED.ec(HOST);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(2);
+    final ProxyFixture proxy = new ProxyFixture().loops(2);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private HttpEndpoint app;
@@ -377,6 +377,7 @@ final class QuicTest {
     @Test
     @Tag(Part.SCENARIOS)
     void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -395,6 +396,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -471,6 +473,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
         int size = 10 * LARGE;
@@ -556,6 +559,9 @@ final class QuicTest {
         DatagramSocket moved = path.sender(newHost, true);
         path.route(number -> moved);
         upload.send(new byte[1]);
+        // The client gets time to prove its new address.
+        await().until(() -> !client.goAways().isEmpty());
+        proxy.runClock();
 
         client.awaitClosedByProxy();
         awaitActive(0);
@@ -647,6 +653,7 @@ final class QuicTest {
         CompletableFuture<Boolean> stopped =
                 CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
 
+        proxy.runClock();
         await().during(Duration.ofSeconds(1)).until(() -> client.goAways().isEmpty());
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
@@ -666,13 +673,14 @@ final class QuicTest {
             proxy.server().close();
             return drained;
         });
-        await().until(() -> client.goAways().size() == 2);
+        proxy.advanceUntil(() -> client.goAways().size() == 2);
         AtomicInteger lost = new AtomicInteger();
         path.loseAnswers(() -> lost.incrementAndGet() <= 3);
 
         release.complete(null);
 
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        proxy.runClock();
         assertThat(stopped.get()).isTrue();
         assertThat(client.goAways().get(1)).isEqualTo(4);
     }
@@ -685,6 +693,7 @@ final class QuicTest {
 
         // Only now, because a slow machine would miss these limits with the handshake.
         proxy.swap(spec().clientIdle(Duration.ofHours(1)).clientHeader(Duration.ofMillis(500)));
+        proxy.runClock();
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 

@@ -27,10 +27,12 @@ import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.testing.Part;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -44,6 +46,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,12 +54,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Endpoints behind a tunnel. {@link TunnelSuitesTest} has the protocols. */
 final class TunnelTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(2);
+    final ProxyFixture proxy = new ProxyFixture().loops(2);
 
     private TestTunnel tunnel;
 
     @BeforeEach
-    void start() {
+    void start(TestInfo test) {
+        if (test.getTags().contains(Part.TIMING)) {
+            proxy.inRealTime();
+        }
         tunnel = proxy.with(new TestTunnel(proxy.start(SpecBuilder.web()).tunnels()));
         tunnel.bind();
     }
@@ -202,7 +208,9 @@ final class TunnelTest {
 
         tunnel.cut();
 
-        assertThatThrownBy(() -> client.body("GET", head).readAllBytes()).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> client.body("GET", head).readAllBytes())
+                .isInstanceOfAny(EOFException.class, SocketException.class);
+        proxy.runClock();
         await().pollInSameThread()
                 .until(() -> proxy.client().get("a.test", "/").text().equals("home"));
     }

@@ -45,8 +45,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** UDP flows. The same holds for endpoints behind a tunnel. */
 class UdpTest {
+    /** Long enough for a flow to leave its endpoint, and too short for it to be idle. */
+    private static final Duration SILENCE = Duration.ofSeconds(3);
+
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     final UdpEndpoint first = proxy.with(new UdpEndpoint());
     final UdpEndpoint second = proxy.with(new UdpEndpoint());
@@ -152,6 +155,9 @@ class UdpTest {
                         new EndpointTimeouts(Optional.empty(), Optional.empty(), Optional.of(Duration.ofSeconds(2)))));
 
         client().send("four");
+        until("the endpoint has it", () -> first.got("four"));
+        proxy.passTime(Duration.ofMillis(1_500));
+        proxy.advance(Duration.ofSeconds(1));
 
         AccessRecord flow = log.next();
         assertThat(flow.protocol()).isEqualTo("udp");
@@ -173,6 +179,7 @@ class UdpTest {
         assertThat(proxy.server().traffic().applications()).anyMatch(app -> app.retries() > 0);
 
         UdpEndpoint back = proxy.with(new UdpEndpoint(first.address()));
+        proxy.runClock();
         until("a flow reaches it", () -> {
             try (UdpClient client = new UdpClient(proxy.address("udp"))) {
                 client.insist("back");
@@ -200,6 +207,7 @@ class UdpTest {
 
         proxy.swap(SpecBuilder.udpTo(second.address()));
         first.silent();
+        proxy.passTime(SILENCE);
 
         client.insist("after");
         assertThat(second.got("after")).isTrue();
@@ -238,6 +246,7 @@ class UdpTest {
 
         report(first, false, Set.of("app"), Hold.NONE);
         report(second, true, Set.of(), Hold.NONE);
+        proxy.passTime(SILENCE);
 
         until("nothing is in flight", () -> inFlight() == 0);
     }
@@ -264,13 +273,13 @@ class UdpTest {
 
     @Test
     void newFlowsWaitWhileTheRoutesHaveExpired() throws Exception {
-        proxy.start(SpecBuilder.udpTo(first.address())).expireRoutesAt(System.nanoTime());
+        proxy.start(SpecBuilder.udpTo(first.address())).expireRoutesAt(proxy.nanoTime());
         UdpClient client = client();
         client.send("waits");
         until("the flow has begun", () -> counters().connections() == 1);
 
         proxy.swap(SpecBuilder.udpTo(second.address()));
-        proxy.server().expireRoutesAt(System.nanoTime() + TimeUnit.HOURS.toNanos(1));
+        proxy.server().expireRoutesAt(proxy.nanoTime() + TimeUnit.HOURS.toNanos(1));
 
         assertThat(client.receive()).isEqualTo("waits");
         assertThat(first.got("waits")).isFalse();

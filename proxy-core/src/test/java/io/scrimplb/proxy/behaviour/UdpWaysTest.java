@@ -38,13 +38,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** UDP flows whose way changes or has several parts: another process, another tunnel, a child in a tree. */
 class UdpWaysTest {
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private final UdpEndpoint application = proxy.with(new UdpEndpoint());
 
     /** A proxy that is closed before the fixture looks for flows in flight. */
     private ProxyEngine engine() {
-        return proxy.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1)));
+        return proxy.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1), proxy::nanoTime));
     }
 
     private static InetSocketAddress serve(ProxyEngine engine, SpecBuilder spec) {
@@ -91,6 +91,7 @@ class UdpWaysTest {
     @Test
     @Tag(Part.FLOODS)
     void aFloodLeavesABackendItsFlowInUseRoomForNewClientsAndStreamsForTcp() throws Exception {
+        proxy.inRealTime();
         ProxyEngine engine = engine();
         TestTunnel tunnel = proxy.with(new TestTunnel(engine.tunnels()));
         tunnel.bind();

@@ -135,6 +135,7 @@ public final class QuicPeer implements AutoCloseable {
     public QuicPeer awaitCredit() throws Exception {
         QuicChannel connection = connection();
         Awaitility.await()
+                .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL) > 0 || !connection.isActive());

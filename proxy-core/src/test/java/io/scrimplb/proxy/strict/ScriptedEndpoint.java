@@ -67,11 +67,13 @@ final class ScriptedEndpoint implements AutoCloseable {
 
     /** Waits until a request's head has arrived. */
     void awaitHead() {
-        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
-            synchronized (connections) {
-                return connections.stream().anyMatch(connection -> connection.heads > 0);
-            }
-        });
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(this::hasHead);
+    }
+
+    boolean hasHead() {
+        synchronized (connections) {
+            return connections.stream().anyMatch(connection -> connection.heads > 0);
+        }
     }
 
     /** Closes all connections and waits until the proxy has closed them too. After that, nothing more can arrive. */
@@ -137,6 +139,14 @@ final class ScriptedEndpoint implements AutoCloseable {
         while (true) {
             Optional<MessageHead> head = reader.head();
             if (head.isEmpty()) {
+                return;
+            }
+            if (head.get().isCheck()) {
+                // A probe of the proxy belongs to no case.
+                synchronized (connections) {
+                    connections.remove(connection);
+                }
+                send(socket, Wire.ok("Connection: close", "Content-Length: 0"));
                 return;
             }
             connection.heads++;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.behaviour.ProxyClock;
 import io.scrimplb.proxy.behaviour.ThisMachine;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -33,7 +34,10 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A proxy with one event loop and one endpoint, shared by all cases of a test class. */
+/**
+ * A proxy with one event loop and one endpoint, shared by all cases of a test class. Its clock stands
+ * still, unless it has a timeout.
+ */
 final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoCloseable {
     private static final String WEB = "web";
     private static final TimeoutSpec NO_TIMEOUTS = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
@@ -53,6 +57,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     private final TimeoutSpec timeouts;
     private final Transport transport;
     private final ScriptedEndpoint endpoint = new ScriptedEndpoint();
+    private final ProxyClock clock = new ProxyClock();
     private @Nullable ProxyEngine server;
     private int members;
 
@@ -102,7 +107,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
         try (RawClient client = client()) {
             for (int part = 0; part < played.sent().size(); part++) {
                 if (part > 0) {
-                    endpoint.awaitHead();
+                    awaitHeadAtEndpoint();
                 }
                 client.sendAsFarAsTaken(played.sent().get(part).getBytes(StandardCharsets.ISO_8859_1));
             }
@@ -136,6 +141,16 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
         }
         endpoint.settle();
         assertArrived(played.toString(), played.arrived());
+    }
+
+    /** Moves the clock, because the proxy waits briefly for the start of a body before it forwards a head. */
+    private void awaitHeadAtEndpoint() {
+        await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> {
+            if (server().traffic().endpoints().stream().allMatch(counters -> counters.inFlight() == 0)) {
+                clock.advance(Duration.ofMillis(1));
+            }
+            return endpoint.hasHead();
+        });
     }
 
     /** Checks that the proxy still works, and closes the client's connection. */
@@ -226,7 +241,8 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
 
     private void start() {
         server = ProxyEngine.create(
-                ProxyOptions.defaults().withTransport(transport).withEventLoops(1));
+                ProxyOptions.defaults().withTransport(transport).withEventLoops(1),
+                timeouts.equals(NO_TIMEOUTS) ? clock : System::nanoTime);
         replaceEndpoint();
     }
 
@@ -262,6 +278,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     @Override
     public void close() {
         endpoint.close();
+        clock.run();
         try (ProxyEngine closing = server()) {
             await("exchanges in flight to end")
                     .pollDelay(Duration.ZERO)

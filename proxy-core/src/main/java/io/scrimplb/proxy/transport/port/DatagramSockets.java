@@ -14,6 +14,7 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.channel.unix.UnixChannelOption;
+import io.netty.util.concurrent.Future;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
@@ -104,7 +105,7 @@ public final class DatagramSockets implements BoundPort {
         }
         for (InetAddress local :
                 wanted.getAddress().isAnyLocalAddress() ? hostAddresses() : List.of(wanted.getAddress())) {
-            port.bindAddress(local).forEach(bound -> bound.awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS));
+            port.bindAddress(local).forEach(bound -> EventLoops.await(bound, ListeningSockets.TIMEOUT_MILLIS));
         }
         return port;
     }
@@ -296,12 +297,11 @@ public final class DatagramSockets implements BoundPort {
     private void read(boolean on) {
         reading = on;
         for (Loop loop : service.loops()) {
-            loop.executor()
-                    .submit(() -> all().stream()
+            Future<?> changed = loop.executor().submit(() -> all().stream()
                             .filter(socket ->
                                     socket.loop() == loop && socket.channel().isActive())
-                            .forEach(socket -> socket.channel().config().setAutoRead(on)))
-                    .awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS);
+                            .forEach(socket -> socket.channel().config().setAutoRead(on)));
+            EventLoops.await(changed, ListeningSockets.TIMEOUT_MILLIS);
         }
     }
 
@@ -341,16 +341,16 @@ public final class DatagramSockets implements BoundPort {
             }
             ChannelFuture closing = socket.channel().close();
             if (mayBlock) {
-                closing.awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS);
+                EventLoops.await(closing, ListeningSockets.TIMEOUT_MILLIS);
             }
         }
         if (mayBlock && api == SocketApi.NIO) {
             // Wait for another iteration of each loop, because NIO releases a closed socket's port only when the
             // selector runs again.
             service.loops()
-                    .forEach(loop -> loop.executor()
-                            .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)
-                            .awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS));
+                    .forEach(loop -> EventLoops.await(
+                            loop.executor().schedule(() -> {}, 1, TimeUnit.MILLISECONDS),
+                            ListeningSockets.TIMEOUT_MILLIS));
         }
     }
 
