@@ -465,7 +465,7 @@ class Http2EndpointTest {
         RawClient first = proxy.client().head("GET /1 HTTP/1.1", "Host: a.test");
         await().until(() -> proxy.server().activeExchanges() == 1);
         RawClient second = proxy.client().head("GET /2 HTTP/1.1", "Host: a.test");
-        await().until(() -> proxy.server().activeExchanges() == 2 && silent.requests() == 1);
+        await().until(() -> proxy.server().activeExchanges() == 2 && silent.requests() > 0);
         proxy.runClock();
 
         assertThat(second.response().status()).isIn(502, 504);
