@@ -33,6 +33,7 @@ import io.scrimplb.proxy.tls.EndpointTlsContexts;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.upstream.Upstream;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -137,6 +139,7 @@ final class CompiledSpecTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag(Part.SLOW)
     void aSequenceOfSpecsCompilesAsEachWouldAlone(long seed) {
         RandomSpecs specs = new RandomSpecs(new Random(seed));
         CompiledSpec compiled = CompiledSpec.empty(1, NO_TLS);

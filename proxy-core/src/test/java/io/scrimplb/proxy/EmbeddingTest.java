@@ -36,6 +36,7 @@ class EmbeddingTest {
     private static final Pattern PROMISE = Pattern.compile("// GET (\\S+) gives (.*)");
 
     @Test
+    @Tag(Part.SLOW)
     void theExamplesGiveWhatTheirCommentsSay(@TempDir Path directory) throws Exception {
         List<String> blocks = EXAMPLE.matcher(Files.readString(PAGE))
                 .results()

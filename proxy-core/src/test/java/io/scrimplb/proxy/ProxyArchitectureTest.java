@@ -5,9 +5,12 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
 import io.scrimplb.testing.PackageTable;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The packages of the proxy, and what they may use: Netty, but no cluster, no files and no admin address. */
+@Tag(Part.SLOW)
 final class ProxyArchitectureTest {
     private static final String ROOT = "io.scrimplb.proxy";
 

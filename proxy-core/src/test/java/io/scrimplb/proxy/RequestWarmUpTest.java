@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,15 +13,18 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RequestWarmUpTest {
     @Test
+    @Tag(Part.SLOW)
     void allItsRequestsAreAnswered() throws Exception {
         assertThat(warmUp(ProxyOptions.defaults())).isEqualTo(RequestWarmUp.REQUESTS);
     }
 
     @Test
+    @Tag(Part.SLOW)
     void allItsRequestsAreAnsweredWithoutEpoll() throws Exception {
         assertThat(warmUp(ProxyOptions.defaults().withTransport(ProxyOptions.Transport.NIO)))
                 .isEqualTo(RequestWarmUp.REQUESTS);
@@ -50,6 +54,7 @@ class RequestWarmUpTest {
 
     /** The port of the side that closes first cannot be bound for a minute, and might be that of a listener. */
     @Test
+    @Tag(Part.SLOW)
     void itLetsTheProxyCloseTheConnections() throws Exception {
         Queue<String> last = new ConcurrentLinkedQueue<>();
         try (AcceptingSocket proxy = AcceptingSocket.start("RequestWarmUpTest proxy", (socket, number) -> {

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What each policy does under load. The same in each run, because the seeds are fixed. */
+@Tag(Part.SLOW)
 final class PolicySimulationTest {
     private static final int REQUESTS = 10_000;
 

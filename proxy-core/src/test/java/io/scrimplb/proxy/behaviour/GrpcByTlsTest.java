@@ -28,6 +28,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,9 +48,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** gRPC with TLS on both sides. Client and endpoint both choose HTTP/2 by ALPN. */
+@Tag(Part.SLOW)
 final class GrpcByTlsTest {
     private static final TestAuthority AUTHORITY = TestAuthority.SHARED;
     private static final CertificateSpec SHOWN = AUTHORITY.ec("app.example");

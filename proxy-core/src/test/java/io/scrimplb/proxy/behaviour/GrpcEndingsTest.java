@@ -143,6 +143,7 @@ class GrpcEndingsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void cancelledStreamsThatWereAnsweredLookLikeAnAttackNeitherToTheProxyNorToTheServer() throws Exception {
         start(exchange -> exchange.headers(false, ":status: 200", GRPC));
 
@@ -176,6 +177,7 @@ class GrpcEndingsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aGatewayThatRestartsWithManyQuietCallsIsServedAgainAtOnce() throws Exception {
         start(exchange -> {
             if (exchange.path().equals("/")) {

@@ -333,6 +333,7 @@ class GrpcTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void messagesOfSomeMegabytesPassBothWays() throws Exception {
         ManagedChannel channel = start();
         String large = "0123456789abcdef".repeat((3 << 20) / 16);

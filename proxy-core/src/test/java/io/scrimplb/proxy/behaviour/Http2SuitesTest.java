@@ -24,6 +24,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Tag(Part.SLOW)
     class Bodies extends BodyTest {
         {
             proxy.overHttp2();
@@ -108,6 +109,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Tag(Part.SLOW)
     class Retries extends RetryTest {
         {
             proxy.overHttp2();

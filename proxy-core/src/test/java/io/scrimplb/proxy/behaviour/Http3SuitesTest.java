@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.Arguments;
 /** Runs the behaviour tests with HTTP/3 clients. Leaves out tests that have no meaning in HTTP/3 or an own version elsewhere. WebSocketTest does not run, because WebSockets stay on TCP. */
 class Http3SuitesTest {
     @Nested
+    @Tag(Part.SLOW)
     class CleanConnections extends CleanConnectionTest {
         {
             proxy.overHttp3();
@@ -31,6 +32,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Tag(Part.SLOW)
     class Bodies extends BodyTest {
         {
             // The search for leaks makes each packet slow, so bodies are smaller.
@@ -118,6 +120,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Tag(Part.SLOW)
     class InterimResponses extends InterimResponseTest {
         {
             proxy.overHttp3();
@@ -193,6 +196,7 @@ class Http3SuitesTest {
 
     /** In place of BackPressureTest, whose bodies are too large. QuicTest has the other direction. */
     @Nested
+    @Tag(Part.SLOW)
     class BackPressure {
         @RegisterExtension
         final ProxyFixture proxy = new ProxyFixture();

@@ -205,6 +205,7 @@ final class QuicAbuseTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void fastScrollingLosesNoOtherRequest() throws Exception {
         QuicPeer client = client(proxy.address(SECURE));
         QuicPeer.Call waiting = client.get(HOST, "/large");
@@ -238,6 +239,7 @@ final class QuicAbuseTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStreamOfInvalidInstructionsIsNotKept() throws Exception {
         QuicStreamChannel encoder = client(proxy.address(SECURE))
                 .connection()

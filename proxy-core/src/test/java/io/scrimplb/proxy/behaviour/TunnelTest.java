@@ -216,6 +216,7 @@ final class TunnelTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aConnectionThatFallsSilentIsReplacedAndItsConnectsBeginAgain() throws Exception {
         AtomicInteger relayed = new AtomicInteger();
         AtomicInteger forgottenBelow = new AtomicInteger();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.filter.ConditionMatcher.Reading;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The proxy does not enumerate all readings of a long path. This test does, without any limit, and checks that none that matters is lost. */
@@ -64,6 +66,7 @@ final class AllReadingsTest {
             replacing("/(?!\\.\\.?(/|\\z))[.\\x00- ]+(?=/|\\z)|(?<=[^/.\\x00- ])[.\\x00- ]+(?=/|\\z)", "");
 
     @Test
+    @Tag(Part.SLOW)
     void theProxyFindsEverythingThatAnUnboundedEnumerationFinds() {
         long seed = Long.getLong("scrimp.test.seed", 1);
         Random random = new Random(seed);

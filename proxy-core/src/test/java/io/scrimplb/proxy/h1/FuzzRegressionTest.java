@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.h1.H1UnderTest.Verdict;
 import io.scrimplb.proxy.h1.reference.NotHttp;
 import io.scrimplb.proxy.h1.reference.ReferenceReader;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +76,7 @@ final class FuzzRegressionTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag(Part.SLOW)
     void changedInputsAreReadAlikeByAllReaders(FuzzTarget target) {
         Random random = new Random(20261126);
         for (Seed seed : target.seeds()) {

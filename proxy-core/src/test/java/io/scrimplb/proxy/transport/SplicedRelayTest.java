@@ -195,6 +195,7 @@ class SplicedRelayTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aQuietSessionGivesItsPipesBackAndGoesOn() throws Exception {
         RelayRig rig = rig(with(new TcpEchoEndpoint()).address()).withTimers();
         RawClient client = connect(rig);
@@ -306,6 +307,7 @@ class SplicedRelayTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aSlowClientStopsTheOriginAndGetsEveryByteInTheEnd() throws Exception {
         long size = 64L << 20;
         AtomicLong written = new AtomicLong();

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.handler.ipfilter.IpFilterRuleType;
 import io.netty.handler.ipfilter.IpSubnetFilterRule;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +20,7 @@ class NetworkSetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {4, 16})
+    @Tag(Part.SLOW)
     void agreesWithALinearSearchOfOverlappingNetworks(int addressBytes) throws Exception {
         var builder = new NetworkSet.Builder();
         List<IpSubnetFilterRule> rules = new ArrayList<>();

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.transport.ReferenceProxyHeader;
 import io.scrimplb.proxy.transport.ReferenceProxyHeader.Reading;
 import io.scrimplb.proxy.transport.address.ProxyHeaderParser.Verdict;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -259,6 +261,7 @@ class ProxyHeaderParserTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void changedHeadersAreReadAsAnotherReaderDoesHoweverTheyAreCut() {
         List<byte[]> seeds = new ArrayList<>();
         for (String line : List.of(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import io.scrimplb.proxy.transport.Prober.Result;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.net.BindException;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that errors are recognized if the C library has translated their messages. */
@@ -51,6 +53,7 @@ class ConnectFailuresTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void ambiguousErrorsOfTheJdkAreRecognizedByTheirTranslatedText() throws Exception {
         if (!Epoll.isAvailable() || !Files.exists(Path.of("/usr/share/locale/de/LC_MESSAGES/libc.mo"))) {
             Prerequisite.missing("the translations of the C library are missing: apt-get install libc-l10n");
