@@ -25,7 +25,7 @@ public final class LocalHealthChecks implements AutoCloseable {
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final HealthChecks checks = new HealthChecks(loops, true);
     private final CompiledUpstreams none = CompiledUpstreams.none(
-            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, loops.dialer());
+            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, loops.dialer(), loops::nanoTime);
     private CompiledUpstreams upstreams = none;
 
     /** @param changes called on the event loop when an endpoint becomes healthy or unhealthy; must not block */

@@ -87,7 +87,7 @@ public final class Explainer {
     }
 
     /** Explains a connection that is relayed without being parsed. */
-    private static void relay(
+    private void relay(
             Upstream upstream, @Nullable String host, HypotheticalRequest request, ExplanationBuilder steps) {
         if (!upstream.admits(request.client(), host)) {
             steps.end(

@@ -61,7 +61,7 @@ public record Upstream(
     /** An upstream without endpoints, for routes whose requests must not reach any application. */
     public static final Upstream NOBODY = plain(
             new UpstreamSpec(RouteSpec.NOBODY, BalancePolicy.P2C, List.of()),
-            State.create(RouteSpec.NOBODY, 1),
+            State.create(RouteSpec.NOBODY, 1, 0),
             List.of(),
             pick -> null);
 

@@ -41,7 +41,7 @@ public record MessageHead(String raw, String startLine, List<Field> fields) {
 
     /** The status code of a response. */
     /** Whether the proxy sent the request by itself, to find out whether the endpoint works. Partners don't count such requests. */
-    boolean isCheck() {
+    public boolean isCheck() {
         return first("User-Agent").equals(Optional.of("scrimp-health-check"));
     }
 
