@@ -104,6 +104,8 @@ class Http2EndpointTest {
         H2Endpoint endpoint = proxy.with(H2Endpoint.with(
                 new int[] {H2Frame.MAX_CONCURRENT_STREAMS, 0}, exchange -> exchange.reset(H2Frame.REFUSED_STREAM)));
 
+        proxy.runClock();
+
         assertThat(post(to(endpoint), "hello").status()).isEqualTo(502);
     }
 
@@ -405,6 +407,7 @@ class Http2EndpointTest {
 
         assertThat(response.text()).isEqualTo("enough");
         assertThat(response.reset()).isEqualTo(-1);
+        proxy.runClock();
         assertThat(client.next(H2Frame.RST_STREAM, stream).errorCode()).isEqualTo(H2Frame.NO_ERROR);
     }
 

@@ -13,6 +13,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.quic.DefaultQuicStreamFrame;
 import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicClosedChannelException;
+import io.netty.handler.codec.quic.QuicConnectionCloseEvent;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamResetException;
 import io.netty.handler.codec.quic.QuicStreamType;
@@ -57,7 +59,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -345,7 +346,10 @@ final class QuicTest {
         proxy.start(spec());
 
         assertThatThrownBy(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))::connection)
-                .hasCauseInstanceOf(SSLException.class);
+                .cause()
+                .isInstanceOfSatisfying(
+                        QuicClosedChannelException.class,
+                        closed -> assertThat(closed.event()).matches(QuicConnectionCloseEvent::isTlsError));
         assertThat(client().get("own.example", "/").status()).isEqualTo(421);
     }
 

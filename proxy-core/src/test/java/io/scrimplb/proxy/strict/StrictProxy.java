@@ -111,6 +111,13 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
                 }
                 client.sendAsFarAsTaken(played.sent().get(part).getBytes(StandardCharsets.ISO_8859_1));
             }
+            if (played.script().equals(Script.answerAndClose(""))) {
+                // The request waits to learn whether its endpoint is being replaced.
+                await().pollInSameThread().until(() -> {
+                    clock.advance(Duration.ofMillis(250));
+                    return !client.isSilent();
+                });
+            }
             StringBuilder seen = new StringBuilder();
             End end = read(client, seen, Math.min(STATUS_LENGTH, played.seen().length()));
             if (!played.seen().startsWith(seen.toString())) {
