@@ -252,7 +252,12 @@ public final class Attempt {
      */
     public boolean hasWaited() {
         noteHold();
-        return upstream != null && (wait.isOver(upstream) || (upstream.hasFailedToStart() && !mayHelpToWait()));
+        return upstream != null && (isOverdue(upstream) || (upstream.hasFailedToStart() && !mayHelpToWait()));
+    }
+
+    /** After a pause of the process, the time may be up although an endpoint has become available meanwhile. */
+    private boolean isOverdue(Upstream among) {
+        return wait.isOver(among) && (awaitsWithdrawal || !wait.awaitsFirstTurn() || !hasAvailableEndpoint(among));
     }
 
     /**
@@ -267,19 +272,23 @@ public final class Attempt {
             return false;
         }
         setUpstream(now);
-        pick.keepTried(0);
-        pick.setTime(loop.now());
-        Endpoint found = now.balancer().pick(pick);
-        if (found == null
-                || found.state().health().ejection().isUnreachable()
-                // A request that was already sent but never answered may be retried only a few times. Do not waste a
-                // retry on an endpoint that keeps dropping connections.
-                || (sent.isUnanswered() && found.state().health().stall().isBroken())
-                || EndpointChoice.isWorthWaiting(now, pick, found)) {
+        if (!hasAvailableEndpoint(now)) {
             return false;
         }
         wait.takeTurn();
         return true;
+    }
+
+    private boolean hasAvailableEndpoint(Upstream among) {
+        pick.keepTried(0);
+        pick.setTime(loop.now());
+        Endpoint found = among.balancer().pick(pick);
+        return found != null
+                && !found.state().health().ejection().isUnreachable()
+                // A request that was already sent but never answered may be retried only a few times. Do not waste a
+                // retry on an endpoint that keeps dropping connections.
+                && !(sent.isUnanswered() && found.state().health().stall().isBroken())
+                && !EndpointChoice.isWorthWaiting(among, pick, found);
     }
 
     public void stopWaiting() {

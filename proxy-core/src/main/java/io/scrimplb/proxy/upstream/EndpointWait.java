@@ -87,6 +87,11 @@ final class EndpointWait {
         return place != null && place.isWaiting() && (place.isDisplaced() || loop.now() - sinceNanos >= limitNanos);
     }
 
+    /** Returns whether the request still has its place, and has not been offered an endpoint yet. */
+    boolean awaitsFirstTurn() {
+        return !hadTurn && place != null && !place.isDisplaced();
+    }
+
     /** Leaves the queue because an endpoint is available. */
     void takeTurn() {
         if (place != null) {

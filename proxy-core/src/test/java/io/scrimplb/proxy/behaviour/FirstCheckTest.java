@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An endpoint gets requests only after it has passed a health check. No regular check comes during these tests. */
@@ -193,10 +194,14 @@ class FirstCheckTest {
         assertOnlySteadyServes();
     }
 
+    private int waiting() {
+        return proxy.server().traffic().conditions().iterator().next().waiting();
+    }
+
+    /** The longer time is a pause of the process, which outlasts the queue's timeout. */
     @ParameterizedTest
-    @ValueSource(ints = {0, 10})
-    void aSlowFirstCheckOfTheOnlyEndpointFailsNoRequest(int queueSize) throws IOException {
-        proxy.runClock();
+    @CsvSource({"0, 1", "10, 1", "10, 15"})
+    void aSlowFirstCheckOfTheOnlyEndpointFailsNoRequest(int queueSize, int seconds) throws IOException {
         HttpEndpoint only = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/")) {
                 exchange.send(200, "served");
@@ -207,6 +212,10 @@ class FirstCheckTest {
         proxy.start(checking("/healthz", SpecBuilder.endpoint(only.address(), 100, false))
                 .queue(new QueueSpec(Integer.MAX_VALUE, queueSize, Duration.ofSeconds(2))));
 
-        assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("served");
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        await().until(() -> only.clientRequests() + waiting() == 1);
+        proxy.advance(Duration.ofSeconds(seconds));
+
+        assertThat(client.response().text()).isEqualTo("served");
     }
 }
