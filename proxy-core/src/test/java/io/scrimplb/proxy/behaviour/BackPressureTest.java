@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A reader that stops reading stops the writer behind the proxy, which holds little; when it reads on, all arrives. */
+@Tag(Part.SLOW)
 class BackPressureTest {
     private static final long SIZE = 64L << 20;
     /**

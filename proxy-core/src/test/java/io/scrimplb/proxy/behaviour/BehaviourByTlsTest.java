@@ -22,5 +22,6 @@ final class BehaviourByTlsTest {
 
     @Nested
     @ByTls
+    @Tag(Part.SLOW)
     final class LocalReply extends LocalReplyTest {}
 }

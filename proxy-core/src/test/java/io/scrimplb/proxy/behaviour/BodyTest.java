@@ -14,9 +14,11 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -41,6 +43,7 @@ class BodyTest {
 
     @ParameterizedTest(name = "{0}, {1} bytes, chunked {2}")
     @MethodSource("sizes")
+    @Tag(Part.SLOW)
     void anUploadArrivesWhole(Transport transport, int size, boolean chunked) throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             String digest = BodyBytes.digest(exchange.body());
@@ -69,6 +72,7 @@ class BodyTest {
 
     @ParameterizedTest(name = "{0}, {1} bytes, chunked {2}")
     @MethodSource("sizes")
+    @Tag(Part.SLOW)
     void aDownloadArrivesWhole(Transport transport, int size, boolean chunked) throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> sendBody(exchange, size, chunked)));
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
@@ -86,6 +90,7 @@ class BodyTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aLargeDownloadIsCountedExactlyAndEndsWhereItsEndpointBreaksOff(Transport transport) throws Exception {
         int size = 20 << 20;
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
@@ -106,6 +111,7 @@ class BodyTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aLargeDownloadIsCountedExactlyIfItsEndpointResets(Transport transport) throws Exception {
         int size = 3 << 20;
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
@@ -153,6 +159,7 @@ class BodyTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aBodyBothWaysAtOnceArrivesWhole(Transport transport) throws Exception {
         // An echo that responds while it still reads. Neither direction may wait for the end of the other.
         int size = echoedBytes;

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** An application with a single worker answers nothing while it works at a request. That is no fault. */
 class BusyEndpointTest {
-    private static final Duration CONNECT = Duration.ofMillis(100);
+    private static final Duration CONNECT = Duration.ofSeconds(1);
     private static final String DONE = "HTTP/1.1 204 No Content\r\n\r\n";
     private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
 
@@ -103,16 +103,16 @@ class BusyEndpointTest {
         proxy.client().send(POST);
         Socket worker = proxy.with(host.accept());
         assertThat(worker.getInputStream().read()).isEqualTo('P');
-        // The proxy first notices that the response is late, and then that the host is alive.
-        proxy.passTime(Duration.ofSeconds(2));
-        proxy.passTime(Duration.ofSeconds(2));
         SilentAddress backlog = proxy.with(SilentAddress.of(host));
 
         RawClient client = proxy.client().send(POST);
 
         await().until(() -> attempts() == 2);
         proxy.passTime(Duration.ZERO);
-        proxy.advance(CONNECT);
+        // One check finds that connecting is slow, and the next one that the host of the first request is alive.
+        proxy.passTime(CONNECT.minusMillis(100));
+        proxy.passTime(Duration.ZERO);
+        proxy.advance(Duration.ofMillis(100));
         await().until(() -> attempts() == 3);
         assertThat(client.isSilent()).isTrue();
         backlog.answerAgain();

@@ -8,12 +8,14 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.upstream.ConnectionPools;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +91,7 @@ class ConnectionOwnerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void manySendersNeitherPileUpConnectionsNorEndTheReuseForOthers() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient regular = proxy.client();

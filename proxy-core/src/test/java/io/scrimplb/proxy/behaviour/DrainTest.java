@@ -14,6 +14,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -297,6 +299,7 @@ class DrainTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStopUnderSteadyNewConnectionsAnswersAllThatWereMade() throws Exception {
         startBoth(NEVER);
         InetSocketAddress clear = proxy.web();

@@ -9,12 +9,14 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +58,7 @@ class EarlyAnswerTest {
     }
 
     @EveryEngine
+    @Tag(Part.SLOW)
     void aTlsClientMaySendItsUploadToTheEnd(TlsEngine engine) throws Exception {
         start(engine);
         RawClient client = proxy.with(TlsClient.asking("localhost").connect(proxy.web()));
@@ -111,6 +114,7 @@ class EarlyAnswerTest {
     /** Some clients lose the response if a reset follows it. */
     @ParameterizedTest
     @ValueSource(strings = {"--http1.1", "--http2", "--http2-prior-knowledge"})
+    @Tag(Part.SLOW)
     void curlShowsTheStatus(String version, @TempDir Path directory) throws Exception {
         Prerequisite.program("curl");
         start(TlsEngine.AUTO);

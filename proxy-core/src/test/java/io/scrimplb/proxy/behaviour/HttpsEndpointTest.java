@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -39,6 +40,7 @@ import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -283,6 +285,7 @@ final class HttpsEndpointTest {
     }
 
     @EveryEngine
+    @Tag(Part.SLOW)
     void carriesBodiesBothWays(TlsEngine engine) throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.startSecure(AUTHORITY.server(NAMED), exchange -> {
             ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -298,6 +301,7 @@ final class HttpsEndpointTest {
     }
 
     @EveryEngine
+    @Tag(Part.SLOW)
     void anOldDeviceIsReachedWithAnySuiteThatNginxAndCaddyOffer(TlsEngine engine) throws Exception {
         CertificateSpec rsa = AUTHORITY.rsa("device.example");
         EndpointTlsSpec insecure = new EndpointTlsSpec(List.of(), Optional.empty(), true);

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -203,6 +205,7 @@ class KeepAliveTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void anAnswerInTheMiddleOfALargeUploadIsNotLostToAReset(Transport transport) throws Exception {
         // Closing with unread bytes sends a reset, which could destroy the response. So the proxy reads on for a
         // while.

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.SocketException;
@@ -16,12 +17,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Valid messages with a few bytes changed, removed, doubled or replaced by characters that often confuse parsers. The proxy must
  * survive them, forward only valid messages, and serve the next client. Uses a fixed seed, which every failure names.
  */
+@Tag(Part.SLOW)
 class MutationTest {
     private static final long SEED = 20261121;
     private static final int ROUNDS = TestSize.of(50, 400);

@@ -33,6 +33,8 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StatusClass;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -46,6 +48,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -366,6 +369,7 @@ class ProtectedPathsTest {
                 "when exact=/login",
                 "when suffixes=.sql,.bak"
             })
+    @Tag(Part.SLOW)
     void longHonestPathsPassARuleThatNoneOfTheirReadingsFits(String rule) throws IOException {
         SpecBuilder spec = SpecBuilder.webTo(endpoint.address())
                 .filters(protection(rule))
@@ -590,6 +594,7 @@ class ProtectedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anEndpointCannotMultiplyTheCostOfConditionsByNamingManyFiles() throws IOException {
         HttpEndpoint server = proxy.with(HttpEndpoint.start(exchange -> {
             String line = LocalContent.FILE_HEADER + ": /admin\r\n";
@@ -606,7 +611,7 @@ class ProtectedPathsTest {
 
         long one = Long.MAX_VALUE;
         long many = Long.MAX_VALUE;
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < TestSize.of(3, 20); i++) {
             one = Math.min(one, nanosToRefuse("/one"));
             many = Math.min(many, nanosToRefuse("/many"));
         }

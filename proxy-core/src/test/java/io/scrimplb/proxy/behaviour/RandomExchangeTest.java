@@ -10,6 +10,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody.Framing;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,12 +20,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Random pipelined requests, split anywhere, with responses in every framing. Each response must be the right one and complete.
  * Uses a fixed seed, which every failure names.
  */
+@Tag(Part.SLOW)
 class RandomExchangeTest {
     private static final long SEED = 4711;
     private static final int CONNECTIONS = TestSize.of(6, 40);

@@ -22,6 +22,8 @@ import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -275,6 +278,7 @@ class RewriteAndRespondTest {
 
     /** Scanning the path again for each rewrite and each suffix would take seconds for every request. */
     @Test
+    @Tag(Part.SLOW)
     void rewritesDoNotMultiplyTheCostOfConditions() throws IOException {
         List<String> none = List.of();
         List<String> suffixes =
@@ -288,10 +292,10 @@ class RewriteAndRespondTest {
                 new DenySpec(List.of("0.0.0.0/0")));
         start(filters);
 
-        // The search ends at the first match. Compare the best times, which a busy machine hardly affects.
+        // The search ends at the first match. Compare the best times, which the compiler hardly affects.
         long noMatch = Long.MAX_VALUE;
         long earlyMatch = Long.MAX_VALUE;
-        for (int i = 0; i < 30; i++) {
+        for (int i = 0; i < TestSize.of(5, 30); i++) {
             noMatch = Math.min(noMatch, nanosToGet("/z".repeat(15_000)));
             earlyMatch = Math.min(earlyMatch, nanosToGet("/1".repeat(15_000)));
         }

@@ -60,6 +60,7 @@ class SegmentationTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aResponseMayBeCutAnywhere(Transport transport) throws Exception {
         AtomicInteger cut = new AtomicInteger();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
@@ -115,6 +116,7 @@ class SegmentationTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aRequestThatEndsAnywhereBeforeItsEndNeverReachesAnEndpointWhole(Transport transport) throws Exception {
         String request = REQUESTS.substring(0, REQUESTS.indexOf("\r\nGET"));
         RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
@@ -142,6 +144,7 @@ class SegmentationTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void whatAnEndpointSentBeforeItClosedReachesASlowReader(Transport transport) throws Exception {
         // The proxy knows the end of the response long before the client has read it.
         int size = 3 << 20;

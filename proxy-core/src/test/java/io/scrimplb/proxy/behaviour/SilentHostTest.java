@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.NEVER;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,7 +15,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -58,8 +56,9 @@ class SilentHostTest {
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
         proxy.server()
                 .prober()
-                .probe(endpoint, Duration.ofSeconds(2), result -> accepted.complete(result == Prober.Result.LISTENING));
-        return accepted.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+                .probe(endpoint, Duration.ofMillis(500), result -> accepted.complete(result == Prober.Result.LISTENING));
+        proxy.advanceUntil(accepted::isDone);
+        return accepted.get();
     }
 
     private SpecBuilder among(boolean suspected) {

@@ -525,7 +525,7 @@ class StagesAndRespondersTest {
         proxy.start(local(call -> {
                     switch (call.request().path()) {
                         case "/throws" -> throw new IllegalStateException("on purpose");
-                        case "/silent" -> proxy.advance(Duration.ofSeconds(1));
+                        case "/silent" -> {}
                         default -> {
                             call.sendHead(200, List.of(), 3);
                             call.write(bytes(call.request().path()));
@@ -537,7 +537,11 @@ class StagesAndRespondersTest {
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/throws").status()).isEqualTo(500);
-        assertThat(client.get("a.test", "/silent").status()).isEqualTo(504);
+        await().until(() -> open.get() == 0);
+        client.head("GET /silent HTTP/1.1", "Host: a.test");
+        await().until(() -> open.get() == 1);
+        proxy.advanceUntil(() -> open.get() == 0);
+        assertThat(client.response().status()).isEqualTo(504);
         assertCut(proxy.client(), "/");
         assertCut(proxy.client(), "/long");
         assertThat(client.get("a.test", "/ok").text()).isEqualTo("/ok");

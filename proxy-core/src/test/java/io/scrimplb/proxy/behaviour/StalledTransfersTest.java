@@ -131,6 +131,7 @@ class StalledTransfersTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aHundredLongPollsAreUnderWayAtOnce() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         together = new CountDownLatch(100);
@@ -140,6 +141,7 @@ class StalledTransfersTest {
 
     @ParameterizedTest(name = "by TCP: {0}")
     @ValueSource(booleans = {false, true})
+    @Tag(Part.SLOW)
     void eightyLongPollsOnSeparateConnectionsAreUnderWayAtOnce(boolean raw) throws IOException {
         proxy.start(raw ? SpecBuilder.tcpTo(endpoint.address()) : SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress listener = raw ? proxy.address("raw") : proxy.web();
@@ -183,6 +185,7 @@ class StalledTransfersTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aFewPausedDownloadsCountAndGoOn() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         int first = 1 << 20;
@@ -225,6 +228,7 @@ class StalledTransfersTest {
 
     @ParameterizedTest(name = "through a tunnel: {0}")
     @ValueSource(booleans = {false, true})
+    @Tag(Part.SLOW)
     void aHundredStalledResponsesHoldUpNoRequestAndAllArrive(boolean tunnel) throws IOException {
         if (tunnel) {
             proxy.throughTunnel();
@@ -250,6 +254,7 @@ class StalledTransfersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"HTTP/1.1", "HTTP/2", "WebSocket over HTTP/2", "HTTP/3", "TCP"})
+    @Tag(Part.SLOW)
     void aStalledDownloadCounts(String protocol) throws Exception {
         boolean raw = protocol.equals("TCP");
         if (protocol.equals("HTTP/3")) {

@@ -17,11 +17,13 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,6 +120,7 @@ class SurplusFuzzTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void withTlsToTheApplication(Transport transport) throws IOException {
         proxy.on(transport);
         connection = HTTPS;
@@ -125,6 +128,7 @@ class SurplusFuzzTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void withTheTlsEngineOfTheJdk() throws IOException {
         proxy.by(TlsEngine.JDK);
         connection = HTTPS;
@@ -133,6 +137,7 @@ class SurplusFuzzTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag(Part.SLOW)
     void throughATunnel(boolean encrypted) throws IOException {
         proxy.throughTunnel();
         connection = encrypted ? HTTPS : ConnectionSpec.HTTP;
@@ -140,6 +145,7 @@ class SurplusFuzzTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void withClientsOfHttp2() throws IOException {
         proxy.overHttp2();
         fuzz(40);

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,12 +20,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Replaces the routing table hundreds of times while requests, WebSockets, a TCP session and a slow download are running.
  * Endpoints join and leave, and routes and listeners change. Nothing may fail or close, and all bytes must arrive.
  */
+@Tag(Part.SLOW)
 class SwapTest {
     private static final int SWAPS = TestSize.of(200, 1000);
     private static final int WEB_SOCKETS = 100;

@@ -125,6 +125,7 @@ class TcpTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aClientThatHasEndedItsDirectionHearsALotSlowly(Transport transport) throws Exception {
         long size = 16L << 20;
         AcceptingSocket pouring = endpoint((socket, number) -> {
@@ -142,6 +143,7 @@ class TcpTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void aLargeTransferBothWaysAtOnceArrivesWhole(Transport transport) throws Exception {
         long size = 32L << 20;
         proxy.on(transport).start(SpecBuilder.tcpTo(echo.address()));

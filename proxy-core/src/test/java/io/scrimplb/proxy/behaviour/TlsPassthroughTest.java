@@ -11,6 +11,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.Slicer;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -62,6 +64,7 @@ class TlsPassthroughTest {
     }
 
     @EveryTransport
+    @Tag(Part.SLOW)
     void megabytesGoBothWaysUnderTheEndpointsCertificate(Transport transport) throws Exception {
         start(transport);
         try (RawClient client = TlsClient.asking("a.test").connect(proxy.web())) {

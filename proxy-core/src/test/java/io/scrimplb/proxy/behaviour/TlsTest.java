@@ -19,6 +19,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -346,6 +348,7 @@ final class TlsTest {
 
     /** Under load, every request must get a response, and new connections must get the new certificate. */
     @EveryEngine
+    @Tag(Part.SLOW)
     void aSwapOfCertificatesFailsNoRequest(TlsEngine engine) throws Exception {
         proxy.by(engine).loops(2);
         InetSocketAddress endpoint = proxy.with(HttpEndpoint.named("app")).address();

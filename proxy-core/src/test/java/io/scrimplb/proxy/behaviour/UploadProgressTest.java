@@ -14,8 +14,10 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -82,6 +84,7 @@ class UploadProgressTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void reservedHttp3FramesAreNoProgress() throws Exception {
         proxy.overHttp3();
         startWithMinimumRate();

@@ -175,15 +175,16 @@ public final class RawClient implements AutoCloseable {
 
     /** Reads until the proxy closes or resets the connection. */
     public String untilClosed() throws IOException {
-        StringBuilder text = new StringBuilder();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        byte[] chunk = new byte[8192];
         try {
-            for (int b = reader.read(); b >= 0; b = reader.read()) {
-                text.append((char) b);
+            for (int count = 0; count >= 0; count = reader.read(chunk, 0, chunk.length)) {
+                bytes.write(chunk, 0, count);
             }
         } catch (SocketException reset) {
             // The client saw what came before the reset.
         }
-        return text.toString();
+        return bytes.toString(StandardCharsets.ISO_8859_1);
     }
 
     /** Reads until the proxy closes, or is silent for this long. */

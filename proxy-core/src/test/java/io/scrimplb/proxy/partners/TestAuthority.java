@@ -6,6 +6,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
@@ -14,6 +15,9 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.RSAKeyGenParameterSpec;
+import java.security.spec.RSAPrivateCrtKeySpec;
+import java.security.spec.RSAPublicKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -40,7 +44,10 @@ import org.bouncycastle.util.io.pem.PemWriter;
 
 /** A certificate authority for tests, with clients that trust it. */
 public final class TestAuthority {
-    private static final int RSA_BITS = 2048;
+    /** Two primes for a key of 2,048 bits. A search for random ones takes up to several seconds. */
+    private static final BigInteger RSA_P = BigInteger.valueOf(3).shiftLeft(1022).add(BigInteger.valueOf(1037));
+
+    private static final BigInteger RSA_Q = BigInteger.valueOf(7).shiftLeft(1021).add(BigInteger.valueOf(309));
 
     /** For all tests that need no authority of their own. */
     public static final TestAuthority SHARED = new TestAuthority();
@@ -61,8 +68,29 @@ public final class TestAuthority {
         return spec(generate("EC", "secp384r1"), names);
     }
 
+    /** All of these certificates have the same key. */
     public CertificateSpec rsa(String... names) {
-        return spec(generate("RSA", ""), names);
+        BigInteger modulus = RSA_P.multiply(RSA_Q);
+        BigInteger exponent = RSAKeyGenParameterSpec.F4;
+        BigInteger belowP = RSA_P.subtract(BigInteger.ONE);
+        BigInteger belowQ = RSA_Q.subtract(BigInteger.ONE);
+        BigInteger secret = exponent.modInverse(belowP.multiply(belowQ));
+        var key = new RSAPrivateCrtKeySpec(
+                modulus,
+                exponent,
+                secret,
+                RSA_P,
+                RSA_Q,
+                secret.mod(belowP),
+                secret.mod(belowQ),
+                RSA_Q.modInverse(RSA_P));
+        try {
+            KeyFactory factory = KeyFactory.getInstance("RSA");
+            PublicKey shown = factory.generatePublic(new RSAPublicKeySpec(modulus, exponent));
+            return spec(new KeyPair(shown, factory.generatePrivate(key)), names);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** A certificate with only a common name, without alternative names. */
@@ -144,11 +172,7 @@ public final class TestAuthority {
     public static KeyPair generate(String algorithm, String curve) {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
-            if (curve.isEmpty()) {
-                generator.initialize(RSA_BITS);
-            } else {
-                generator.initialize(new ECGenParameterSpec(curve));
-            }
+            generator.initialize(new ECGenParameterSpec(curve));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
