@@ -62,7 +62,7 @@ class GrpcTest {
     private static final MethodDescriptor<String, String> UNKNOWN = method("Unknown", MethodType.UNARY);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime();
+    final ProxyFixture proxy = new ProxyFixture();
 
     private final CountDownLatch cancelled = new CountDownLatch(1);
     private final AtomicReference<Metadata> seen = new AtomicReference<>(new Metadata());
@@ -245,7 +245,7 @@ class GrpcTest {
                 .build();
         proxy.with(() -> {
             channel.shutdownNow();
-            channel.awaitTermination(10, TimeUnit.SECONDS);
+            channel.awaitTermination(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         });
         return channel;
     }
@@ -333,6 +333,7 @@ class GrpcTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void messagesOfSomeMegabytesPassBothWays() throws Exception {
         ManagedChannel channel = start();
         String large = "0123456789abcdef".repeat((3 << 20) / 16);

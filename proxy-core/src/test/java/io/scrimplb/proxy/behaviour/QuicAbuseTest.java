@@ -58,7 +58,7 @@ final class QuicAbuseTest {
     private static final int LARGE = 1_000_000;
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(1);
+    final ProxyFixture proxy = new ProxyFixture().loops(1);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private InetSocketAddress endpoint;
@@ -205,6 +205,7 @@ final class QuicAbuseTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void fastScrollingLosesNoOtherRequest() throws Exception {
         QuicPeer client = client(proxy.address(SECURE));
         QuicPeer.Call waiting = client.get(HOST, "/large");
@@ -238,6 +239,7 @@ final class QuicAbuseTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStreamOfInvalidInstructionsIsNotKept() throws Exception {
         QuicStreamChannel encoder = client(proxy.address(SECURE))
                 .connection()

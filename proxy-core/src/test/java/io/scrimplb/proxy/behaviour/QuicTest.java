@@ -57,6 +57,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,7 +78,7 @@ final class QuicTest {
     private static final CertificateSpec OF_HOST = TestAuthority.SHARED.ec(HOST);
 
     @RegisterExtension
-    final ProxyFixture proxy = new ProxyFixture().inRealTime().loops(2);
+    final ProxyFixture proxy = new ProxyFixture().loops(2);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private HttpEndpoint app;
@@ -343,9 +344,8 @@ final class QuicTest {
     void aHostThatIsPassedThroughIsLeftToTcp() throws Exception {
         proxy.start(spec());
 
-        assertThat(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))
-                        .connects())
-                .isFalse();
+        assertThatThrownBy(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))::connection)
+                .hasCauseInstanceOf(SSLException.class);
         assertThat(client().get("own.example", "/").status()).isEqualTo(421);
     }
 
@@ -377,6 +377,7 @@ final class QuicTest {
     @Test
     @Tag(Part.SCENARIOS)
     void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -395,6 +396,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -409,7 +411,8 @@ final class QuicTest {
     @Test
     void aClientThatResetsEveryStreamAtOnceLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
         Runnable round = () -> {
             for (long i = connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL); i > 0; i--) {
                 QuicStreamChannel stream = connection
@@ -425,12 +428,14 @@ final class QuicTest {
             connection.eventLoop().submit(round).await();
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
     void aClientThatOpensUnidirectionalStreamsWithoutEndLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
 
         await().pollInterval(Duration.ofMillis(10)).until(() -> {
             var opened =
@@ -442,6 +447,7 @@ final class QuicTest {
             }
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
@@ -467,6 +473,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
         int size = 10 * LARGE;
@@ -552,9 +559,11 @@ final class QuicTest {
         DatagramSocket moved = path.sender(newHost, true);
         path.route(number -> moved);
         upload.send(new byte[1]);
+        // The client gets time to prove its new address.
+        await().until(() -> !client.goAways().isEmpty());
+        proxy.runClock();
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
-        assertThat(client.connection().isTimedOut()).isFalse();
+        client.awaitClosedByProxy();
         awaitActive(0);
     }
 
@@ -644,11 +653,12 @@ final class QuicTest {
         CompletableFuture<Boolean> stopped =
                 CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
 
+        proxy.runClock();
         await().during(Duration.ofSeconds(1)).until(() -> client.goAways().isEmpty());
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
         assertThat(stopped.get()).isTrue();
-        assertThat(client.goAways()).hasSize(2);
+        await().untilAsserted(() -> assertThat(client.goAways()).hasSize(2));
     }
 
     @Test
@@ -663,13 +673,14 @@ final class QuicTest {
             proxy.server().close();
             return drained;
         });
-        await().until(() -> client.goAways().size() == 2);
+        proxy.advanceUntil(() -> client.goAways().size() == 2);
         AtomicInteger lost = new AtomicInteger();
         path.loseAnswers(() -> lost.incrementAndGet() <= 3);
 
         release.complete(null);
 
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        proxy.runClock();
         assertThat(stopped.get()).isTrue();
         assertThat(client.goAways().get(1)).isEqualTo(4);
     }
@@ -682,10 +693,11 @@ final class QuicTest {
 
         // Only now, because a slow machine would miss these limits with the handshake.
         proxy.swap(spec().clientIdle(Duration.ofHours(1)).clientHeader(Duration.ofMillis(500)));
+        proxy.runClock();
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         assertThat(client.goAways()).isNotEmpty();
     }
 
@@ -708,7 +720,7 @@ final class QuicTest {
 
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         long refused = counters().dropped(DropReason.REFUSED);
         client();
         await().until(() -> counters().dropped(DropReason.REFUSED) > refused);
@@ -722,6 +734,7 @@ final class QuicTest {
         QuicPeer second = client();
 
         assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
+        second.awaitClosedByProxy();
     }
 
     @Test
