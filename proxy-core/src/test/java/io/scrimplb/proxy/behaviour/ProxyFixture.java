@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -162,10 +163,15 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     }
 
     private void awaitTimers(long delayMillis) {
-        server().threads().stream()
-                .map(loop -> ((EventLoop) loop).schedule(() -> {}, delayMillis, TimeUnit.MILLISECONDS))
-                .toList()
-                .forEach(timer -> timer.syncUninterruptibly());
+        List<CompletableFuture<Boolean>> timers = new ArrayList<>();
+        for (Executor thread : server().threads()) {
+            EventLoop loop = (EventLoop) thread;
+            CompletableFuture<Boolean> expired = new CompletableFuture<>();
+            // Set from another thread, a timer that is already due would run ahead of the others.
+            loop.execute(() -> loop.schedule(() -> expired.complete(true), delayMillis, TimeUnit.MILLISECONDS));
+            timers.add(expired);
+        }
+        timers.forEach(CompletableFuture::join);
     }
 
     /** The processor time that the first event loop has used. */

@@ -345,12 +345,7 @@ public final class DatagramSockets implements BoundPort {
             }
         }
         if (mayBlock && api == SocketApi.NIO) {
-            // Wait for another iteration of each loop, because NIO releases a closed socket's port only when the
-            // selector runs again.
-            service.loops()
-                    .forEach(loop -> EventLoops.await(
-                            loop.executor().schedule(() -> {}, 1, TimeUnit.MILLISECONDS),
-                            ListeningSockets.TIMEOUT_MILLIS));
+            service.loops().forEach(loop -> ListeningSockets.awaitSelector(loop.executor()));
         }
     }
 

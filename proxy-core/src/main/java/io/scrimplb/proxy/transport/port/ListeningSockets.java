@@ -5,11 +5,13 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.channel.unix.UnixChannelOption;
+import io.netty.util.concurrent.Promise;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
@@ -360,11 +362,17 @@ public final class ListeningSockets implements BoundPort {
         for (Socket socket : sockets) {
             EventLoops.await(socket.channel().closeFuture(), TIMEOUT_MILLIS);
             if (loops.api() == SocketApi.NIO) {
-                // The JDK does not release the port until the selector runs again. Scheduled tasks run after the
-                // selector, so schedule an empty task and wait for it.
-                EventLoops.await(
-                        socket.channel().eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS), TIMEOUT_MILLIS);
+                awaitSelector(socket.channel().eventLoop());
             }
         }
+    }
+
+    /** Waits until a loop's selector has run again. Only then does the JDK release the port of a closed socket. */
+    static void awaitSelector(EventLoop loop) {
+        Promise<Boolean> selected = loop.newPromise();
+        // A timer runs after the next selection only if the loop itself has set it. A late loop runs the timer of
+        // another thread at once.
+        loop.execute(() -> loop.schedule(() -> selected.setSuccess(true), 1, TimeUnit.MILLISECONDS));
+        EventLoops.await(selected, TIMEOUT_MILLIS);
     }
 }
