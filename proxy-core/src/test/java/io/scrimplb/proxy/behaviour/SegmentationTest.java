@@ -91,7 +91,7 @@ class SegmentationTest {
             }
             exchange.closeAfterwards();
         }));
-        proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.on(transport).runClock().start(SpecBuilder.webTo(endpoint.address()));
 
         for (int at = 0; at < RESPONSE.length(); at++) {
             end.set(at);
