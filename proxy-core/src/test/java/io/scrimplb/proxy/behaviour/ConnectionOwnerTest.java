@@ -8,12 +8,14 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.upstream.ConnectionPools;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,11 +40,12 @@ class ConnectionOwnerTest {
         }
     }
 
-    /** Uses PUT, because a POST would not take a connection that a busy machine has left idle for two seconds. */
     private static String upload(RawClient client, String lines) throws IOException {
-        return client.send("PUT / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 3\r\n" + lines + "\r\n" + BODY)
-                .response()
-                .text();
+        return send(client, lines).response().text();
+    }
+
+    private static RawClient send(RawClient client, String lines) throws IOException {
+        return client.send("PUT / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 3\r\n" + lines + "\r\n" + BODY);
     }
 
     private static String get(RawClient client) throws IOException {
@@ -88,6 +91,7 @@ class ConnectionOwnerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void manySendersNeitherPileUpConnectionsNorEndTheReuseForOthers() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient regular = proxy.client();
@@ -107,7 +111,8 @@ class ConnectionOwnerTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient quiet = proxy.client();
         String owned = upload(quiet, "");
-        assertThat(quiet.silentFor(Duration.ofMillis(1_200))).isTrue();
+        proxy.passTime(Duration.ofMillis(1_200));
+        assertThat(quiet.isSilent()).isTrue();
 
         upload(proxy.client(), "");
 
@@ -126,11 +131,14 @@ class ConnectionOwnerTest {
         }));
         proxy.start(SpecBuilder.webTo(scarce.address()));
 
-        long start = System.nanoTime();
-        for (int i = 0; i < 3; i++) {
-            upload(proxy.client(), "");
-        }
+        long start = proxy.nanoTime();
+        upload(proxy.client(), "");
+        upload(proxy.client(), "");
+        RawClient third = send(proxy.client(), "");
+        await().until(() -> scarce.accepted() == 3);
+        proxy.passTime(Duration.ofSeconds(2));
+        assertThat(third.response().status()).isEqualTo(200);
 
-        assertThat(System.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
+        assertThat(proxy.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
     }
 }

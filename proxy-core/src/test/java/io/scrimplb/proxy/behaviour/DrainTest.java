@@ -14,6 +14,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -65,6 +67,12 @@ class DrainTest {
         return CompletableFuture.supplyAsync(() -> proxy.server().drain(NEVER, false));
     }
 
+    /** Time has to pass, because the proxy waits a moment for clients to close their ends. */
+    private void assertEnds(CompletableFuture<Boolean> drained) throws Exception {
+        proxy.runClock();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+    }
+
     private RawClient slowRequest() throws IOException {
         RawClient client = proxy.client();
         client.head("GET /slow HTTP/1.1", "Host: a.test");
@@ -99,7 +107,7 @@ class DrainTest {
         assertThat(response.text()).isEqualTo("done");
         assertThat(response.head().lists("Connection", "close")).isTrue();
         assertThat(client.closedWithin(PROMPTLY)).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -111,7 +119,7 @@ class DrainTest {
         CompletableFuture<Boolean> drained = drain(NEVER);
 
         assertThat(idle.closedWithin(PROMPTLY)).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -127,7 +135,7 @@ class DrainTest {
         RawResponse last = kept.get("a.test", "/");
         assertThat(last.text()).isEqualTo("done");
         assertThat(last.head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -144,7 +152,7 @@ class DrainTest {
 
         assertThat(kept.exactText(4)).isEqualTo("done");
         assertThat(kept.get("a.test", "/").head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -155,7 +163,7 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(quiet.closedWithin(PROMPTLY)).isTrue();
     }
 
@@ -170,13 +178,14 @@ class DrainTest {
         awaitRefused(address);
         int stream = kept.get("a.test", "/slow");
 
-        assertThat(kept.silentFor(Duration.ofMillis(600))).isTrue();
+        proxy.passTime(Duration.ofMillis(600));
+        assertThat(kept.silentFor(Duration.ofMillis(20))).isTrue();
         answer.countDown();
         assertThat(kept.next().is(H2Frame.GOAWAY)).isTrue();
         assertThat(kept.response(stream).text()).isEqualTo("done");
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -190,7 +199,7 @@ class DrainTest {
 
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -202,11 +211,13 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
+        await().until(() -> proxy.server().boundListeners().isEmpty());
+        proxy.passTime(Duration.ofMillis(200));
         assertThat(waiting.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
         answer.countDown();
         assertThat(waiting.response(stream).text()).isEqualTo("done");
         waiting.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -214,7 +225,7 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
 
-        assertThat(drain(Duration.ofSeconds(1)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
+        assertThat(drain(Duration.ofMillis(100)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
                 .isFalse();
         answer.countDown();
     }
@@ -234,7 +245,7 @@ class DrainTest {
         assertThat(client.exactText(5)).isEqualTo("still");
         assertThat(drained).isNotDone();
         client.close();
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
@@ -248,7 +259,7 @@ class DrainTest {
 
         assertThat(client.response().text()).isEqualTo("done");
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(proxy.server().activeExchanges()).isZero();
     }
 
@@ -284,10 +295,11 @@ class DrainTest {
         assertThat(secure.get("a.test", "/").text()).isEqualTo("done");
         assertThat(http2.preface().send(H2Frame.settings()).fetch("a.test", "/").text())
                 .isEqualTo("done");
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStopUnderSteadyNewConnectionsAnswersAllThatWereMade() throws Exception {
         startBoth(NEVER);
         InetSocketAddress clear = proxy.web();
@@ -342,7 +354,7 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drain(NEVER);
 
-        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertEnds(drained);
         assertThat(clear.closedWithin(PROMPTLY)).isTrue();
         assertThat(secure.closedWithin(PROMPTLY)).isTrue();
     }

@@ -9,12 +9,14 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,10 +58,12 @@ class EarlyAnswerTest {
     }
 
     @EveryEngine
+    @Tag(Part.SLOW)
     void aTlsClientMaySendItsUploadToTheEnd(TlsEngine engine) throws Exception {
         start(engine);
         RawClient client = proxy.with(TlsClient.asking("localhost").connect(proxy.web()));
         client.head("POST / HTTP/1.1", "Host: localhost", "Content-Length: " + UPLOAD_BYTES);
+        proxy.advanceUntilForwarded();
         assertThat(client.responseHead().status()).isEqualTo(413);
 
         for (int sent = 0; sent < UPLOAD_BYTES; sent += PART_BYTES) {
@@ -74,6 +78,7 @@ class EarlyAnswerTest {
         start(TlsEngine.AUTO);
         H2Client client = proxy.with(H2Client.connect(proxy.address(CLEAR)));
         int stream = client.begin("POST", "localhost", "/");
+        proxy.advanceUntilForwarded();
         H2Client.Response response = client.response(stream);
 
         for (int sent = 0; sent < UPLOAD_BYTES; sent += PART_BYTES) {
@@ -98,6 +103,7 @@ class EarlyAnswerTest {
         start(TlsEngine.AUTO);
         H2Client client = proxy.with(H2Client.connect(proxy.address(CLEAR))).answeringNothing();
         int stream = client.begin("POST", "localhost", "/chunked", "content-length: " + UPLOAD_BYTES);
+        proxy.advanceUntilForwarded();
         assertThat(client.response(stream).status()).isEqualTo(413);
 
         client.send(H2Frame.data(stream, true, new byte[0]), H2Frame.ping(1));
@@ -108,6 +114,7 @@ class EarlyAnswerTest {
     /** Some clients lose the response if a reset follows it. */
     @ParameterizedTest
     @ValueSource(strings = {"--http1.1", "--http2", "--http2-prior-knowledge"})
+    @Tag(Part.SLOW)
     void curlShowsTheStatus(String version, @TempDir Path directory) throws Exception {
         Prerequisite.program("curl");
         start(TlsEngine.AUTO);

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.StatusClass;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How gRPC calls end, frame by frame: statuses, resets, cancellations and silence. */
 class GrpcEndingsTest {
     private static final String GRPC = "content-type: application/grpc";
+    private static final Duration MOMENT = Duration.ofMillis(20);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -46,7 +48,7 @@ class GrpcEndingsTest {
     private long failuresOfTheEndpoint() {
         proxy.awaitNothingInFlight();
         return proxy.server().traffic().endpoints().stream()
-                .mapToLong(counters -> counters.recentFailures(System.nanoTime()))
+                .mapToLong(EndpointCounters::failures)
                 .sum();
     }
 
@@ -141,6 +143,7 @@ class GrpcEndingsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void cancelledStreamsThatWereAnsweredLookLikeAnAttackNeitherToTheProxyNorToTheServer() throws Exception {
         start(exchange -> exchange.headers(false, ":status: 200", GRPC));
 
@@ -164,7 +167,9 @@ class GrpcEndingsTest {
             for (int i = 0; i < cancels.length; i++) {
                 cancels[i] = H2Frame.reset(call("/"), H2Frame.CANCEL);
             }
-            assertThat(client.stillServes().silentFor(Duration.ofMillis(300))).isTrue();
+            client.stillServes();
+            proxy.passTime(Duration.ofMillis(300));
+            assertThat(client.silentFor(MOMENT)).isTrue();
             client.send(cancels);
         }
 
@@ -172,6 +177,7 @@ class GrpcEndingsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aGatewayThatRestartsWithManyQuietCallsIsServedAgainAtOnce() throws Exception {
         start(exchange -> {
             if (exchange.path().equals("/")) {
@@ -186,7 +192,8 @@ class GrpcEndingsTest {
             }
             gateway.add(client.stillServes());
         }
-        assertThat(client.silentFor(Duration.ofMillis(1_200))).isTrue();
+        proxy.passTime(Duration.ofMillis(1_200));
+        assertThat(client.silentFor(MOMENT)).isTrue();
 
         for (H2Client connection : gateway) {
             connection.close();
@@ -220,6 +227,7 @@ class GrpcEndingsTest {
     @Test
     @Tag(Part.TIMING)
     void aSilentConnectionKeepsItsCallsButGetsNoNewOnesAndNoPing() throws Exception {
+        proxy.inRealTime();
         start(exchange -> {
             if (exchange.number() == 1) {
                 exchange.send(200, "first");

@@ -245,7 +245,7 @@ class GrpcTest {
                 .build();
         proxy.with(() -> {
             channel.shutdownNow();
-            channel.awaitTermination(10, TimeUnit.SECONDS);
+            channel.awaitTermination(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         });
         return channel;
     }
@@ -333,6 +333,7 @@ class GrpcTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void messagesOfSomeMegabytesPassBothWays() throws Exception {
         ManagedChannel channel = start();
         String large = "0123456789abcdef".repeat((3 << 20) / 16);

@@ -13,6 +13,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.quic.DefaultQuicStreamFrame;
 import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicClosedChannelException;
+import io.netty.handler.codec.quic.QuicConnectionCloseEvent;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamResetException;
 import io.netty.handler.codec.quic.QuicStreamType;
@@ -343,9 +345,11 @@ final class QuicTest {
     void aHostThatIsPassedThroughIsLeftToTcp() throws Exception {
         proxy.start(spec());
 
-        assertThat(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))
-                        .connects())
-                .isFalse();
+        assertThatThrownBy(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))::connection)
+                .cause()
+                .isInstanceOfSatisfying(
+                        QuicClosedChannelException.class,
+                        closed -> assertThat(closed.event()).matches(QuicConnectionCloseEvent::isTlsError));
         assertThat(client().get("own.example", "/").status()).isEqualTo(421);
     }
 
@@ -377,6 +381,7 @@ final class QuicTest {
     @Test
     @Tag(Part.SCENARIOS)
     void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -395,6 +400,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
 
@@ -409,7 +415,8 @@ final class QuicTest {
     @Test
     void aClientThatResetsEveryStreamAtOnceLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
         Runnable round = () -> {
             for (long i = connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL); i > 0; i--) {
                 QuicStreamChannel stream = connection
@@ -425,12 +432,14 @@ final class QuicTest {
             connection.eventLoop().submit(round).await();
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
     void aClientThatOpensUnidirectionalStreamsWithoutEndLosesItsConnection() throws Exception {
         proxy.start(spec());
-        QuicChannel connection = client().connection();
+        QuicPeer client = client();
+        QuicChannel connection = client.connection();
 
         await().pollInterval(Duration.ofMillis(10)).until(() -> {
             var opened =
@@ -442,6 +451,7 @@ final class QuicTest {
             }
             return !connection.isActive();
         });
+        client.awaitClosedByProxy();
     }
 
     @Test
@@ -467,6 +477,7 @@ final class QuicTest {
     @Test
     @Tag(Part.FLOODS)
     void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
+        proxy.inRealTime();
         proxy.start(spec());
         QuicPeer client = client();
         int size = 10 * LARGE;
@@ -552,9 +563,11 @@ final class QuicTest {
         DatagramSocket moved = path.sender(newHost, true);
         path.route(number -> moved);
         upload.send(new byte[1]);
+        // The client gets time to prove its new address.
+        await().until(() -> !client.goAways().isEmpty());
+        proxy.runClock();
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
-        assertThat(client.connection().isTimedOut()).isFalse();
+        client.awaitClosedByProxy();
         awaitActive(0);
     }
 
@@ -644,11 +657,12 @@ final class QuicTest {
         CompletableFuture<Boolean> stopped =
                 CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
 
+        proxy.runClock();
         await().during(Duration.ofSeconds(1)).until(() -> client.goAways().isEmpty());
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
         assertThat(stopped.get()).isTrue();
-        assertThat(client.goAways()).hasSize(2);
+        await().untilAsserted(() -> assertThat(client.goAways()).hasSize(2));
     }
 
     @Test
@@ -663,13 +677,14 @@ final class QuicTest {
             proxy.server().close();
             return drained;
         });
-        await().until(() -> client.goAways().size() == 2);
+        proxy.advanceUntil(() -> client.goAways().size() == 2);
         AtomicInteger lost = new AtomicInteger();
         path.loseAnswers(() -> lost.incrementAndGet() <= 3);
 
         release.complete(null);
 
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        proxy.runClock();
         assertThat(stopped.get()).isTrue();
         assertThat(client.goAways().get(1)).isEqualTo(4);
     }
@@ -682,10 +697,11 @@ final class QuicTest {
 
         // Only now, because a slow machine would miss these limits with the handshake.
         proxy.swap(spec().clientIdle(Duration.ofHours(1)).clientHeader(Duration.ofMillis(500)));
+        proxy.runClock();
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         assertThat(client.goAways()).isNotEmpty();
     }
 
@@ -708,7 +724,7 @@ final class QuicTest {
 
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
 
-        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        client.awaitClosedByProxy();
         long refused = counters().dropped(DropReason.REFUSED);
         client();
         await().until(() -> counters().dropped(DropReason.REFUSED) > refused);
@@ -722,6 +738,7 @@ final class QuicTest {
         QuicPeer second = client();
 
         assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
+        second.awaitClosedByProxy();
     }
 
     @Test

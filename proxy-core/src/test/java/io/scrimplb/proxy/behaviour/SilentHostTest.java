@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.NEVER;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,22 +9,17 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Prober;
-import io.scrimplb.proxy.transport.loop.Loop;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** When the proxy takes a request back from an endpoint and sends it to another one, and when it must not. */
 class SilentHostTest {
-    /** Long enough for event loops to check their exchanges several times. */
-    private static final Duration LOOKS = Duration.ofMillis(4 * Loop.SWEEP_MILLIS);
-
     private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
     private static final byte[] DONE = "HTTP/1.1 204 No Content\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -44,8 +38,16 @@ class SilentHostTest {
         return client;
     }
 
+    /** Lets the event loops check their exchanges several times, a second apart. */
+    private void letLoopsCheck() {
+        for (int i = 0; i < 4; i++) {
+            proxy.passTime(Duration.ofSeconds(1));
+        }
+    }
+
     private void assertAnsweredByTheSame(RawClient client, String method) throws Exception {
-        await().during(LOOKS).until(() -> proxy.server().activeExchanges() == 1);
+        letLoopsCheck();
+        assertThat(proxy.server().activeExchanges()).isOne();
         answer.complete("slow");
         assertThat(client.response(method).text()).isEqualTo("slow");
     }
@@ -54,8 +56,9 @@ class SilentHostTest {
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
         proxy.server()
                 .prober()
-                .probe(endpoint, Duration.ofSeconds(2), result -> accepted.complete(result == Prober.Result.LISTENING));
-        return accepted.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+                .probe(endpoint, Duration.ofMillis(500), result -> accepted.complete(result == Prober.Result.LISTENING));
+        proxy.advanceUntil(accepted::isDone);
+        return accepted.get();
     }
 
     private SpecBuilder among(boolean suspected) {
@@ -92,7 +95,8 @@ class SilentHostTest {
 
         assertThat(accepts(address)).isFalse();
 
-        assertThat(client.silentFor(LOOKS)).isTrue();
+        letLoopsCheck();
+        assertThat(client.isSilent()).isTrue();
         worker.getOutputStream().write(DONE);
         assertThat(client.response("POST").status()).isEqualTo(204);
     }

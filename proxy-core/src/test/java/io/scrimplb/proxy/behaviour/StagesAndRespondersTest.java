@@ -205,6 +205,7 @@ class StagesAndRespondersTest {
 
     @Test
     void anErrorPagePassesTheStages() throws Exception {
+        proxy.runClock();
         RawResponse response = forwarding(
                         EndpointExchange::reset, transforming(Doubling::new), setting(Map.of(CORS, "*")))
                 .get("a.test", "/");
@@ -536,7 +537,11 @@ class StagesAndRespondersTest {
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/throws").status()).isEqualTo(500);
-        assertThat(client.get("a.test", "/silent").status()).isEqualTo(504);
+        await().until(() -> open.get() == 0);
+        client.head("GET /silent HTTP/1.1", "Host: a.test");
+        await().until(() -> open.get() == 1);
+        proxy.advanceUntil(() -> open.get() == 0);
+        assertThat(client.response().status()).isEqualTo(504);
         assertCut(proxy.client(), "/");
         assertCut(proxy.client(), "/long");
         assertThat(client.get("a.test", "/ok").text()).isEqualTo("/ok");

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -277,6 +279,7 @@ final class TlsTest {
             for (byte one : begin) {
                 trickling.send(new byte[] {one});
             }
+            proxy.runClock();
             assertThat(silent.closedWithin(PROMPTLY)).isTrue();
             assertThat(trickling.closedWithin(PROMPTLY)).isTrue();
         }
@@ -289,8 +292,11 @@ final class TlsTest {
                 start(secure(EC).clientHeader(Duration.ofMillis(300)).trusted("127.0.0.0/8"));
 
         try (RawClient client = RawClient.connect(address)) {
-            assertThat(client.silentFor(Duration.ofMillis(1200))).isTrue();
+            await().until(() -> counters().connections() == 1);
+            proxy.passTime(Duration.ofMillis(1200));
+            assertThat(client.isSilent()).isTrue();
             client.send("PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n");
+            proxy.runClock();
             assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 1);
@@ -302,6 +308,7 @@ final class TlsTest {
         RawClient silent = proxy.with(RawClient.connect(address));
         await().until(() -> counters().connections() == 1);
 
+        proxy.runClock();
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
         assertThat(silent.closedWithin(PROMPTLY)).isTrue();
     }
@@ -341,6 +348,7 @@ final class TlsTest {
 
     /** Under load, every request must get a response, and new connections must get the new certificate. */
     @EveryEngine
+    @Tag(Part.SLOW)
     void aSwapOfCertificatesFailsNoRequest(TlsEngine engine) throws Exception {
         proxy.by(engine).loops(2);
         InetSocketAddress endpoint = proxy.with(HttpEndpoint.named("app")).address();

@@ -21,7 +21,6 @@ import io.scrimplb.proxy.transport.port.DatagramState;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
-import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
@@ -45,7 +44,7 @@ class UdpWaysTest {
 
     /** A proxy that is closed before the fixture looks for flows in flight. */
     private ProxyEngine engine() {
-        return proxy.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1)));
+        return proxy.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1), proxy::nanoTime));
     }
 
     private static InetSocketAddress serve(ProxyEngine engine, SpecBuilder spec) {
@@ -92,6 +91,7 @@ class UdpWaysTest {
     @Test
     @Tag(Part.FLOODS)
     void aFloodLeavesABackendItsFlowInUseRoomForNewClientsAndStreamsForTcp() throws Exception {
+        proxy.inRealTime();
         ProxyEngine engine = engine();
         TestTunnel tunnel = proxy.with(new TestTunnel(engine.tunnels()));
         tunnel.bind();
@@ -144,7 +144,7 @@ class UdpWaysTest {
         if (tunnelled) {
             TestTunnel tunnel = proxy.with(new TestTunnel(parent.tunnels()));
             tunnel.bind();
-            proxy.with(new TunnelSpoke(channel -> {}, child::fromParent)).follow(Set.of(tunnel.port()));
+            tunnel.startBackend(child::fromParent);
             tunnel.awaitOpen();
         } else {
             child.admitParents(NetworkSet.ALL);

@@ -14,14 +14,19 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Only the data of a body is progress. Each client here sends 20 bytes of data a second at most, and far more than the minimum rate in all. */
 class UploadProgressTest {
     private static final int RESERVED_FRAME = 0x40;
+
+    /** The proxy's time between two sends. */
+    private static final Duration STEP = Duration.ofMillis(100);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -36,6 +41,7 @@ class UploadProgressTest {
     private void repeatUntilTimeout(Runnable send) {
         await().pollInterval(Duration.ofMillis(50)).until(() -> {
             send.run();
+            proxy.advance(STEP);
             return proxy.server().traffic().applications().stream()
                     .anyMatch(application -> application.errors(ErrorCause.CLIENT_TIMEOUT) > 0);
         });
@@ -78,6 +84,7 @@ class UploadProgressTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void reservedHttp3FramesAreNoProgress() throws Exception {
         proxy.overHttp3();
         startWithMinimumRate();
@@ -105,6 +112,7 @@ class UploadProgressTest {
 
         await().pollInterval(Duration.ofMillis(50)).until(() -> {
             client.sendAsFarAsTaken(H2Frame.data(stream, false, ""));
+            proxy.advance(STEP);
             return proxy.server().traffic().applications().stream()
                     .anyMatch(application -> application.errors(ErrorCause.TUNNEL_IDLE) > 0);
         });

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.explain;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -58,6 +59,9 @@ final class UpstreamPreviewTest {
     private final Loop loop = LOOPS.loops().get(0);
     private final AtomicInteger cursor = new AtomicInteger();
     private final RequestQueue queue = new RequestQueue();
+
+    /** The date of measurements. They begin to age only then, so they are the same for a preview and for requests. */
+    private final long measuredNanos = System.nanoTime() + NEVER.toNanos();
 
     @AfterAll
     static void close() {
@@ -135,7 +139,7 @@ final class UpstreamPreviewTest {
     private void assertTrue(Upstream upstream) {
         for (String path : List.of("/", "/a", "/b", "/c")) {
             Request request = new Request(path);
-            UpstreamStep explained = new UpstreamPreview(upstream, request).step();
+            UpstreamStep explained = new UpstreamPreview(upstream, request, System.nanoTime()).step();
             List<Double> real = real(upstream, request);
             for (int i = 0; i < real.size(); i++) {
                 EndpointStep endpoint = explained.endpoints().get(i);
@@ -166,9 +170,9 @@ final class UpstreamPreviewTest {
         for (int i = 0; i < 4; i++) {
             full.state().attemptBegun();
         }
-        quick.state().responseTime().observe(2 * MILLI, false, now);
-        busy.state().responseTime().observe(2 * MILLI, false, now);
-        slow.state().responseTime().observe(20 * MILLI, false, now);
+        quick.state().responseTime().observe(2 * MILLI, false, measuredNanos);
+        busy.state().responseTime().observe(2 * MILLI, false, measuredNanos);
+        slow.state().responseTime().observe(20 * MILLI, false, measuredNanos);
         suspected.state().health().configure(HealthInputs.member(true, false));
         fresh.state().setSlowStart(new SlowStart(now, TimeUnit.HOURS.toNanos(1)));
         QueueSpec limits = new QueueSpec(4, 10, Duration.ofSeconds(1));
@@ -187,7 +191,7 @@ final class UpstreamPreviewTest {
 
         assertTrue(upstream);
 
-        assertThat(new UpstreamPreview(upstream, new Request("/")).step().endpoints())
+        assertThat(new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step().endpoints())
                 .extracting(EndpointStep::candidate)
                 .containsExactly(true, false);
     }
@@ -197,12 +201,12 @@ final class UpstreamPreviewTest {
         Endpoint free = endpoint(1, 100);
         Endpoint loaded = endpoint(2, 100);
         Upstream upstream = upstream(new BalancePolicy.DominantResource(List.of()), QueueSpec.DEFAULT, free, loaded);
-        free.state().load(new EndpointLoad(0.1, 4, 0.2, 1L << 32, System.nanoTime()));
-        loaded.state().load(new EndpointLoad(0.9, 4, 0.2, 1L << 32, System.nanoTime()));
+        free.state().load(new EndpointLoad(0.1, 4, 0.2, 1L << 32, measuredNanos));
+        loaded.state().load(new EndpointLoad(0.9, 4, 0.2, 1L << 32, measuredNanos));
 
         assertTrue(upstream);
 
-        UpstreamStep step = new UpstreamPreview(upstream, new Request("/")).step();
+        UpstreamStep step = new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step();
         assertThat(step.choice()).contains("CPU and memory fit");
         assertThat(step.endpoints())
                 .extracting(endpoint -> endpoint.rating().orElseThrow().value())
@@ -214,7 +218,7 @@ final class UpstreamPreviewTest {
     void explainingChangesNothing(BalancePolicy policy) {
         Upstream upstream = upstream(policy, QueueSpec.DEFAULT, endpoint(1, 100), endpoint(2, 100), endpoint(3, 100));
 
-        new UpstreamPreview(upstream, new Request("/")).step();
+        new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step();
 
         assertThat(cursor).as("position of the round robin").hasValue(0);
         assertThat(upstream.endpoints())
@@ -236,7 +240,7 @@ final class UpstreamPreviewTest {
         endpoint.state().attemptBegun();
         Upstream upstream = upstream(BalancePolicy.P2C, new QueueSpec(1, 10, Duration.ofSeconds(1)), endpoint);
 
-        UpstreamPreview preview = new UpstreamPreview(upstream, new Request("/"));
+        UpstreamPreview preview = new UpstreamPreview(upstream, new Request("/"), System.nanoTime());
 
         assertThat(preview.mustWait()).isTrue();
         assertThat(preview.step().endpoints().get(0).objections())
