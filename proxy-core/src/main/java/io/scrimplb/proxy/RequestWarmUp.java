@@ -138,7 +138,7 @@ final class RequestWarmUp {
                         List.of(new UpstreamSpec(
                                 HOST, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(application)))),
                         LimitSpec.defaults(),
-                        new TimeoutSpec(limit, limit, limit, limit, limit, limit),
+                        new TimeoutSpec(limit, limit, limit, limit, limit, limit, limit),
                         List.of()))
                 .snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of());
         Listeners listeners = new Listeners(
