@@ -3,12 +3,14 @@ package io.scrimplb.app.routing;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.address.HostLookup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -17,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -34,7 +35,7 @@ public final class StaticBackends implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StaticBackends.class);
 
     /** How long startup or a reload waits for DNS lookups. Late results are applied when they arrive. */
-    private static final long WAIT_SECONDS = 5;
+    private static final Duration WAIT = Duration.ofSeconds(5);
 
     private final WatchedHosts hosts;
     private final Consumer<List<StaticBackend>> changed;
@@ -60,17 +61,14 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /**
-     * Replaces the applications and notifies the listener. Waits up to {@value #WAIT_SECONDS} s for new host names.
+     * Replaces the applications and notifies the listener. Waits up to {@link #WAIT} for new host names.
      *
      * @param latest supplies the new application definitions
      * @return the applications. Some host names may still be unresolved, and the registry reports them as problems
      */
     public List<StaticBackend> use(Supplier<List<Application>> latest) {
         configure(latest);
-        boolean resolved = hosts.firstLookups()
-                .thenApply(done -> true)
-                .completeOnTimeout(false, WAIT_SECONDS, TimeUnit.SECONDS)
-                .join();
+        boolean resolved = TimeLimit.awaitOrElse(hosts.firstLookups().thenApply(done -> true), WAIT, false);
         if (!resolved) {
             log.warn("static-backends: the name servers are slow; host names will be resolved in the background");
         }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -74,7 +74,7 @@ class SavedBackendsTest {
 
     /** One run of a load balancer. */
     private final class Run implements AutoCloseable {
-        private final SavedStates files = new SavedStates(new StateDirectory(state), Worker::named);
+        private final SavedStates files = new SavedStates(new StateDirectory(state), PatientWorker::new);
         private final SavedBackends saved;
 
         Run(String cluster, Clock clock) {

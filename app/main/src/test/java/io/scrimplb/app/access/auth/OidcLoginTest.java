@@ -15,6 +15,7 @@ import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
@@ -86,7 +87,7 @@ class OidcLoginTest {
         TestCertificateAuthority authority = TestCertificateAuthority.root("private");
         authority.issue("localhost").write(directory.resolve("chain.pem"), directory.resolve("key.pem"));
         Files.writeString(directory.resolve("ca.pem"), TestCertificateAuthority.pem(authority.certificate()));
-        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
                 .load(new LoadRequest(
                         Optional.of(configure("@example.com")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         balancer = LoadBalancer.start(config, new ListenDefaults(InetAddress.getLoopbackAddress(), port, tlsPort));

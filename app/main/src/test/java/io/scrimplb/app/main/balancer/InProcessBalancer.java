@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
@@ -25,7 +26,6 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import javax.net.ssl.SNIHostName;
@@ -92,7 +92,7 @@ public final class InProcessBalancer implements AutoCloseable {
     /** Starts it, and waits until it is ready. @param keys of {@code load-balancer-config}, in YAML's flow style */
     public InProcessBalancer start(String keys) throws Exception {
         running = LoadBalancer.start(
-                new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
                         .load(new LoadRequest(
                                 Optional.of(write(keys)), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
                 new ListenDefaults(HERE, http, https));

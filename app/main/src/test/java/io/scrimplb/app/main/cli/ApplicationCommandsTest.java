@@ -21,6 +21,7 @@ import io.scrimplb.app.platform.admin.ApiToken;
 import io.scrimplb.app.platform.admin.ApiTokenKey;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
@@ -1007,7 +1008,8 @@ class ApplicationCommandsTest {
     }
 
     private LoadedConfig load(Path from, Role role) throws ConfigException {
-        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+        Map<String, String> environment = role == Role.LOAD_BALANCER ? TestTimeouts.ENVIRONMENT : Map.of();
+        return new ConfigLoader(ScrimpModules.schema(), environment, List.of())
                 .load(new LoadRequest(
                         Optional.of(from),
                         Optional.of(role),

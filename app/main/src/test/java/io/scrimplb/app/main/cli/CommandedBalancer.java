@@ -11,6 +11,7 @@ import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
@@ -80,7 +81,7 @@ final class CommandedBalancer implements AutoCloseable {
         var request = new LoadRequest(
                 Optional.of(directory.resolve("lb.yaml")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
         balancer = LoadBalancer.start(
-                new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of()).load(request),
+                new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of()).load(request),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
         await().until(() -> balancer.notReady().isEmpty());
     }

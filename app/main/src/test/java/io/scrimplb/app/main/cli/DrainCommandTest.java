@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +47,7 @@ class DrainCommandTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private volatile Optional<DrainRequest> asked = Optional.empty();
+    private final AtomicInteger requests = new AtomicInteger();
     private AdminServer server;
 
     @BeforeEach
@@ -69,9 +72,16 @@ class DrainCommandTest {
 
     @Test
     void waitsUntilNothingIsInFlightToTheApplication() throws Exception {
-        CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("blog", "--wait"));
-        await().until(() -> applications().equals(Set.of("blog")));
+        // The load balancer has answered before the wait begins, because the command gives up on a silent one.
+        environment.put("SCRIMP_TIMEOUTS_DRAIN", NEVER.toHours() + "h");
+        run("blog");
+        assertThat(applications()).containsExactly("blog");
         answer(Map.of("blog", 2));
+        out.getBuffer().setLength(0);
+        int before = requests.get();
+
+        CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("blog", "--wait"));
+        await().until(() -> requests.get() > before + 2 || exit.isDone());
         assertThat(exit).isNotDone();
 
         answer(Map.of("shop", 1));
@@ -163,7 +173,7 @@ class DrainCommandTest {
         assertThat(err.toString()).contains("this is a load balancer");
     }
 
-    private static AdminServer serve(Optional<DrainControl> drain) throws Exception {
+    private AdminServer serve(Optional<DrainControl> drain) throws Exception {
         return TestAdminServer.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TOKEN,
@@ -174,7 +184,11 @@ class DrainCommandTest {
                         out -> {
                             throw new AssertionError("nobody asks for the status");
                         },
-                        new DrainResources(() -> drain).resources()));
+                        new DrainResources(() -> {
+                                    requests.incrementAndGet();
+                                    return drain;
+                                })
+                                .resources()));
     }
 
     private Set<String> applications() {

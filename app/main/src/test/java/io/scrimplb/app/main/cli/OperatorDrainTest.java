@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.admin.Access;
@@ -231,7 +232,7 @@ class OperatorDrainTest {
         line.addAll(Arrays.asList(flags));
         return new ScrimpProgram(
                         new DefaultRoleRunner(new PrintWriter(out)),
-                        Map.of("SCRIMP_ADMIN_TOKEN", TOKEN),
+                        Map.of("SCRIMP_ADMIN_TOKEN", TOKEN, "SCRIMP_TIMEOUTS_DRAIN", NEVER.toHours() + "h"),
                         List.of(),
                         new PrintWriter(out, true),
                         new PrintWriter(err, true),

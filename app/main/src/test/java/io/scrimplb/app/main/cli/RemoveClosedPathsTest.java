@@ -13,6 +13,7 @@ import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
@@ -174,7 +175,8 @@ class RemoveClosedPathsTest {
     }
 
     private static LoadedConfig load(Path file, Role role) throws Exception {
-        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+        Map<String, String> environment = role == Role.LOAD_BALANCER ? TestTimeouts.ENVIRONMENT : Map.of();
+        return new ConfigLoader(ScrimpModules.schema(), environment, List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ class SecretCommandsTest {
     Path directory;
 
     private final Map<String, String> environment = new HashMap<>();
+    private final Instant started = Instant.now();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private boolean interactive;
@@ -348,9 +350,9 @@ class SecretCommandsTest {
         return JoinToken.parse(out.toString().strip()).grant();
     }
 
-    private static void assertEnds(Grant grant, Duration after) {
-        assertThat(Duration.between(Instant.now(), grant.joinsUntil().orElseThrow()))
-                .isBetween(after.minusSeconds(30), after);
+    private void assertEnds(Grant grant, Duration after) {
+        assertThat(grant.joinsUntil().orElseThrow().minus(after))
+                .isBetween(started.truncatedTo(ChronoUnit.SECONDS), Instant.now());
     }
 
     private Path write(String name, String text) throws IOException {

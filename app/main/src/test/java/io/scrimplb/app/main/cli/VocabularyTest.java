@@ -14,6 +14,7 @@ import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
@@ -79,7 +80,7 @@ class VocabularyTest {
                 logins: [{name: sso, url: "http://127.0.0.1:%3$d/verify", domains: "*.vocabulary.test"}]
                 """.formatted(directory, engine.socket(), target));
         balancer = LoadBalancer.start(
-                new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
                         .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
         await().until(() -> balancer.notReady().isEmpty());

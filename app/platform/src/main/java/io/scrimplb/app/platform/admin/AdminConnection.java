@@ -26,6 +26,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.platform.admin.AdminHandler.Admission;
+import io.scrimplb.app.platform.process.TimeLimit;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -42,18 +43,18 @@ import org.slf4j.LoggerFactory;
  * buffered only if it is needed. Every step has a deadline, and a client that misses it is disconnected.
  */
 final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
-    /** Timeout for receiving a complete request, and for writing each chunk of the response. */
-    static final Duration STEP = Duration.ofSeconds(10);
     /**
-     * How long an idle connection waits for the next complete request. Long enough for a client that scrapes metrics
-     * once a minute.
+     * The time limits of a connection.
+     *
+     * @param step for receiving a complete request, and for writing each chunk of the response
+     * @param idle for the next complete request. The default suffices for a client that scrapes metrics once a minute
+     * @param linger how long the connection stays open after a request has been rejected early. The client may still be
+     *     uploading, and needs this time to read the error response
      */
-    static final Duration IDLE = Duration.ofSeconds(75);
-    /**
-     * How long the connection stays open after a request has been rejected early. The client may still be uploading,
-     * and needs this time to read the error response.
-     */
-    private static final Duration LINGER = Duration.ofSeconds(2);
+    record Timeouts(Duration step, Duration idle, Duration linger) {
+        static final Timeouts DEFAULT =
+                new Timeouts(Duration.ofSeconds(10), Duration.ofSeconds(75), Duration.ofSeconds(2));
+    }
     /** Responses are written in chunks of this size, because each write is copied to off-heap memory. */
     static final int PIECE_BYTES = 64 * 1024;
 
@@ -78,6 +79,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Object source;
     private final AdminHandler handler;
     private final ConnectionLimits limits;
+    private final Timeouts timeouts;
 
     private @Nullable ConnectionSlots<AdminConnection> slots;
     private @Nullable Future<?> deadline;
@@ -87,16 +89,17 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Whether the current request is the last on this connection. Any further input is discarded. */
     private boolean ending;
 
-    AdminConnection(Channel channel, AdminHandler handler, ConnectionLimits limits) {
+    AdminConnection(Channel channel, AdminHandler handler, ConnectionLimits limits, Timeouts timeouts) {
         this.channel = channel;
         this.source = ConnectionLimits.source(channel.remoteAddress());
         this.handler = handler;
         this.limits = limits;
+        this.timeouts = timeouts;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        setDeadline(STEP);
+        setDeadline(timeouts.step());
         moveTo(limits.waiting(source));
         ctx.fireChannelActive();
     }
@@ -227,7 +230,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void sendBody(byte[] body, int from, boolean keepAlive) {
-        setDeadline(STEP);
+        setDeadline(timeouts.step());
         int to = Math.min(body.length, from + PIECE_BYTES);
         boolean last = to == body.length;
         ByteBuf piece = Unpooled.wrappedBuffer(body, from, to - from);
@@ -251,9 +254,9 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             // Shut down only the output for now. Closing a socket with unread request bytes would reset the connection,
             // and the client could lose the response.
             ((DuplexChannel) channel).shutdownOutput();
-            setDeadline(LINGER);
+            setDeadline(timeouts.linger());
         } else if (keepAlive) {
-            setDeadline(IDLE);
+            setDeadline(timeouts.idle());
         } else {
             channel.close();
             return;
@@ -272,9 +275,19 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (deadline != null) {
             deadline.cancel(false);
         }
-        deadline = time == null
-                ? null
-                : channel.eventLoop().schedule(this::disconnect, time.toMillis(), TimeUnit.MILLISECONDS);
+        deadline = null;
+        if (time != null) {
+            disconnectAfter(new TimeLimit(time, channel.eventLoop().ticker()::nanoTime));
+        }
+    }
+
+    private void disconnectAfter(TimeLimit limit) {
+        if (limit.isOver()) {
+            disconnect();
+        } else {
+            long waitNanos = limit.nextWait().toNanos();
+            deadline = channel.eventLoop().schedule(() -> disconnectAfter(limit), waitNanos, TimeUnit.NANOSECONDS);
+        }
     }
 
     private void moveTo(@Nullable ConnectionSlots<AdminConnection> next) {

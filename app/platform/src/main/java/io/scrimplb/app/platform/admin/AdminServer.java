@@ -65,12 +65,18 @@ public final class AdminServer implements AutoCloseable {
     private final ThreadPoolExecutor workers = ResourceWorkers.newThreads("scrimp-admin-work", WORKERS);
     private final ResourceWorkers resourceWorkers = new ResourceWorkers();
     private final ResourceTable table;
+    private final AdminConnection.Timeouts timeouts;
     private final List<Channel> channels = new CopyOnWriteArrayList<>();
     private volatile @Nullable InetSocketAddress address;
     private volatile Optional<Path> unixSocket = Optional.empty();
 
     /** Creates a server that is not listening yet. */
     public AdminServer(AdminSources sources) {
+        this(sources, AdminConnection.Timeouts.DEFAULT);
+    }
+
+    AdminServer(AdminSources sources, AdminConnection.Timeouts timeouts) {
+        this.timeouts = timeouts;
         this.table = new ResourceTable(new BuiltInPages(sources, workers, resourceWorkers).all());
     }
 
@@ -141,8 +147,8 @@ public final class AdminServer implements AutoCloseable {
                 // requests a minute.
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
-                .childHandler(
-                        new AdminPipeline(new AdminHandler(authentication, guard, table, () -> unixSocket, false)));
+                .childHandler(new AdminPipeline(
+                        new AdminHandler(authentication, guard, table, () -> unixSocket, false), timeouts));
     }
 
     private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {
@@ -231,10 +237,12 @@ public final class AdminServer implements AutoCloseable {
         private static final int MAX_HEADER_BYTES = 16 * 1024;
 
         private final AdminHandler handler;
+        private final AdminConnection.Timeouts timeouts;
         private final ConnectionLimits limits = new ConnectionLimits();
 
-        AdminPipeline(AdminHandler handler) {
+        AdminPipeline(AdminHandler handler, AdminConnection.Timeouts timeouts) {
             this.handler = handler;
+            this.timeouts = timeouts;
         }
 
         /**
@@ -263,7 +271,7 @@ public final class AdminServer implements AutoCloseable {
                             new HttpServerCodec(bounds),
                             // Holds back further requests while one is being answered.
                             new FlowControlHandler(),
-                            new AdminConnection(channel, handler, limits));
+                            new AdminConnection(channel, handler, limits, timeouts));
         }
     }
 }

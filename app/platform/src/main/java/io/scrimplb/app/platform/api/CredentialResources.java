@@ -14,6 +14,7 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential;
 import io.scrimplb.io.IoErrorText;
@@ -34,7 +35,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -49,7 +49,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
             + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data -e "
             + Installation.CONTAINER_VARIABLE + "=scrimp scrimp-lb ";
 
-    private static final int WAIT_SECONDS = 10;
+    private static final Duration WAIT = Duration.ofSeconds(10);
     private static final String DEFAULT_TTL = "1h";
 
     /** A request for an invitation. Each value has the syntax of the corresponding flag of {@code scrimp invite}. */
@@ -132,7 +132,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
         return new Resource("POST", path, Access.OPERATE, request -> {
             try {
 
-                return change.make(request).get(WAIT_SECONDS, TimeUnit.SECONDS);
+                return TimeLimit.await(change.make(request), WAIT);
 
             } catch (IllegalArgumentException | SecretException e) {
                 return Reply.text(400, String.valueOf(e.getMessage()));
@@ -141,7 +141,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
             } catch (TimeoutException e) {
                 return Reply.text(
                         504,
-                        "timed out after " + WAIT_SECONDS
+                        "timed out after " + WAIT.toSeconds()
                                 + " s, so it is not known whether the request took effect; check 'scrimp members'"
                                 + " before you try again");
             } catch (InterruptedException e) {

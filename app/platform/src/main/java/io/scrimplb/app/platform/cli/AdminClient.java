@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.admin.AdminSocket;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
@@ -31,7 +32,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -251,7 +251,7 @@ public final class AdminClient {
                 method + " " + target + " HTTP/1.0\r\n" + headers + content + "\r\n" + json);
         try (SocketChannel channel = open()) {
             connector.connect(channel);
-            long deadline = System.nanoTime() + limit.toNanos();
+            TimeLimit deadline = new TimeLimit(limit);
             while (request.hasRemaining()) {
                 await(channel, SelectionKey.OP_WRITE, deadline);
                 channel.write(request);
@@ -298,14 +298,14 @@ public final class AdminClient {
     }
 
     private static void connect(SocketChannel channel, SocketAddress target) throws IOException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        TimeLimit deadline = new TimeLimit(TIMEOUT);
         channel.configureBlocking(false);
         for (boolean done = channel.connect(target); !done; done = channel.finishConnect()) {
             await(channel, SelectionKey.OP_CONNECT, deadline);
         }
     }
 
-    private static byte[] readAll(SocketChannel channel, long deadline) throws IOException {
+    private static byte[] readAll(SocketChannel channel, TimeLimit deadline) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         ByteBuffer piece = ByteBuffer.allocate(READ_BYTES);
         for (int count = 0; count >= 0; count = channel.read(piece.clear())) {
@@ -320,12 +320,14 @@ public final class AdminClient {
         return all.toByteArray();
     }
 
-    private static void await(SocketChannel channel, int operation, long deadline) throws IOException {
+    private static void await(SocketChannel channel, int operation, TimeLimit deadline) throws IOException {
         try (Selector selector = Selector.open()) {
             channel.register(selector, operation);
-            long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-            if (selector.select(Math.max(1, millis)) == 0) {
-                throw new SocketTimeoutException("no answer in time");
+            while (selector.select(deadline.nextWaitMillis()) == 0) {
+                // On an interrupted thread, the selector does not wait.
+                if (deadline.isOver() || Thread.currentThread().isInterrupted()) {
+                    throw new SocketTimeoutException("no answer in time");
+                }
             }
         }
     }

@@ -7,6 +7,7 @@ import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.Member;
@@ -158,10 +159,8 @@ public final class FeatureContext {
     }
 
     private void awaitCatchUp() {
-        long end = System.nanoTime() + CATCH_UP_WAIT.toNanos();
-        while (!isCaughtUp()
-                && System.nanoTime() - end < 0
-                && !Thread.currentThread().isInterrupted()) {
+        TimeLimit limit = new TimeLimit(CATCH_UP_WAIT);
+        while (!isCaughtUp() && !limit.isOver() && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(CATCH_UP_POLL.toNanos());
         }
     }

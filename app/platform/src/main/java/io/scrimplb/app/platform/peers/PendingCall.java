@@ -43,7 +43,7 @@ final class PendingCall<Q, A> {
 
     CompletableFuture<Map<String, A>> start(Duration timeout) {
         synchronized (this) {
-            deadline = worker.after(timeout, this::finish);
+            deadline = worker.afterTimeout(timeout, this::finish);
         }
         retainMembers(peers.otherIds());
         send();

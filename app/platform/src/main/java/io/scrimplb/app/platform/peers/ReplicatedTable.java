@@ -186,7 +186,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         CompletableFuture<Replication> start(
                 List<V> entries, CompletableFuture<Optional<String>> saved, Duration timeout) {
             writes.add(this);
-            Worker.Scheduled deadline = worker.after(timeout, this::finish);
+            Worker.Scheduled deadline = worker.afterTimeout(timeout, this::finish);
             List<CompletableFuture<?>> answers = new ArrayList<>();
             answers.add(saved.whenComplete((failure, thrown) -> {
                 if (thrown == null) {

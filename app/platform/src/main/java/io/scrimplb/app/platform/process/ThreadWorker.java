@@ -95,7 +95,10 @@ final class ThreadWorker implements Worker {
             executor.getQueue().clear();
         } else {
             try {
-                executor.awaitTermination(limit.toNanos(), NANOSECONDS);
+                TimeLimit waiting = new TimeLimit(limit);
+                while (!executor.isTerminated() && !waiting.isOver()) {
+                    var unused = executor.awaitTermination(waiting.nextWait().toNanos(), NANOSECONDS);
+                }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -80,6 +80,11 @@ public interface Worker extends Executor, AutoCloseable {
     /** Runs a task once after a delay. With a zero or negative delay, it runs as soon as possible. */
     Scheduled after(Duration delay, Runnable task);
 
+    /** Like {@link #after}, for a task that gives up waiting. A pause of this process does not count; see {@link TimeLimit}. */
+    default Scheduled afterTimeout(Duration timeout, Runnable task) {
+        return ScheduledTimeout.start(this, timeout, task);
+    }
+
     /**
      * Runs a task periodically.
      *

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 
 /** Deadlines and limits of connections, with a clock set by the test. */
 class AdminConnectionTest {
-    private final AdminPipeline pipeline = new AdminPipeline(new AdminHandler(
+    private static final AdminConnection.Timeouts TIMEOUTS = AdminConnection.Timeouts.DEFAULT;
+
+    private final AdminHandler handler = new AdminHandler(
             new Authentication(
                     null,
                     Caller.SOCKET,
@@ -32,7 +34,8 @@ class AdminConnectionTest {
                     new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
                     new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())))),
             Optional::empty,
-            false));
+            false);
+    private final AdminPipeline pipeline = new AdminPipeline(handler, TIMEOUTS);
     private final EmbeddedChannel connection = new Connection("192.0.2.1");
 
     private final class Connection extends EmbeddedChannel {
@@ -41,6 +44,8 @@ class AdminConnectionTest {
         Connection(String client) {
             super(false, false);
             this.client = client;
+            // The first deadline starts with the registration.
+            freezeTime();
             pipeline().addLast(pipeline);
             try {
                 register();
@@ -62,15 +67,22 @@ class AdminConnectionTest {
 
     @Test
     void aSlowRequestHasADeadlineAsAWhole() {
-        connection.freezeTime();
         long steps = 10;
         for (int i = 1; i < steps; i++) {
             send("G");
-            pass(AdminConnection.STEP.dividedBy(steps));
+            pass(TIMEOUTS.step().dividedBy(steps));
         }
         assertThat(connection.isOpen()).isTrue();
-        pass(AdminConnection.STEP.dividedBy(steps));
+        pass(TIMEOUTS.step().dividedBy(steps));
         assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void aPauseOfTheProcessDoesNotUseUpTheDeadline() {
+        jump(Duration.ofMinutes(1));
+        send("GET /healthz HTTP/1.1\r\n\r\n");
+
+        assertThat(received()).endsWith("ok\n");
     }
 
     @Test
@@ -102,11 +114,10 @@ class AdminConnectionTest {
 
     @Test
     void anIdleConnectionStaysOpenForAWhile() {
-        connection.freezeTime();
         send("GET /healthz HTTP/1.1\r\n\r\n");
-        pass(AdminConnection.IDLE.minusMillis(1));
+        pass(TIMEOUTS.idle().minusMillis(1));
         send("GET /healthz HTTP/1.1\r\n\r\n");
-        pass(AdminConnection.IDLE.minusMillis(1));
+        pass(TIMEOUTS.idle().minusMillis(1));
         assertThat(connection.isOpen()).isTrue();
         pass(Duration.ofMillis(1));
         assertThat(connection.isOpen()).isFalse();
@@ -144,7 +155,14 @@ class AdminConnectionTest {
         connection.writeInbound(Unpooled.copiedBuffer(bytes, StandardCharsets.US_ASCII));
     }
 
+    /** Lets time pass while the process runs. */
     private void pass(Duration time) {
+        for (long millis = 0; millis < time.toMillis(); millis++) {
+            jump(Duration.ofMillis(1));
+        }
+    }
+
+    private void jump(Duration time) {
         connection.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS);
         connection.runScheduledPendingTasks();
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.admin;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -300,8 +301,8 @@ class AdminServerTest {
     @Tag(Part.TIMING)
     void aConnectionIsClosedAfterItsLastResponseWithoutWaitingForATimeout() throws Exception {
         start(null);
-        assertTimeout(AdminConnection.STEP, () -> get("/healthz"));
-        assertTimeout(AdminConnection.STEP, () -> exchange("nonsense\r\n\r\n"));
+        assertTimeout(AdminConnection.Timeouts.DEFAULT.step(), () -> get("/healthz"));
+        assertTimeout(AdminConnection.Timeouts.DEFAULT.step(), () -> exchange("nonsense\r\n\r\n"));
     }
 
     @Test
@@ -462,7 +463,7 @@ class AdminServerTest {
         for (Access access : List.of(Access.READ, Access.ANNOUNCE, Access.OPERATE)) {
             String token = "Authorization: Bearer "
                     + key.sign(new ApiToken(
-                            "alice", access, Claims.UNLIMITED, Instant.now().plusSeconds(60)));
+                            "alice", access, Claims.UNLIMITED, Instant.now().plus(NEVER)));
             assertThat(List.of(
                             get("/metrics", token).status(),
                             get("/api/v1/things/a", token).status(),

@@ -1,17 +1,29 @@
 package io.scrimplb.app.platform.admin;
 
+import static io.scrimplb.testing.Patience.NEVER;
+
 import io.scrimplb.app.platform.process.StartException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** Starts admin servers that listen at a TCP address. */
+/** Starts admin servers that listen at a TCP address, and whose connections have no deadlines. */
 public final class TestAdminServer {
     private TestAdminServer() {}
 
     public static AdminServer start(
             InetSocketAddress address, @Nullable String token, ApiTokens tokens, AdminSources sources)
             throws StartException {
-        AdminServer server = new AdminServer(sources);
+        return start(address, token, tokens, sources, new AdminConnection.Timeouts(NEVER, NEVER, NEVER));
+    }
+
+    static AdminServer start(
+            InetSocketAddress address,
+            @Nullable String token,
+            ApiTokens tokens,
+            AdminSources sources,
+            AdminConnection.Timeouts timeouts)
+            throws StartException {
+        AdminServer server = new AdminServer(sources, timeouts);
         try {
             server.listen(address, token, tokens);
             return server;

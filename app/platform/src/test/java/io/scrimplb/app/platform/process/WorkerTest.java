@@ -51,7 +51,7 @@ final class WorkerTest {
         IntStream.range(0, 1_000).forEach(number -> worker.execute(() -> done.add(number)));
 
         assertThat(worker.submit(() -> done).get()).hasSize(1_000).isSorted();
-        assertThat(hasThread()).isTrue();
+        assertThat(worker.submit(this::hasThread).get()).isTrue();
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentKey;
@@ -30,6 +31,7 @@ import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -38,7 +40,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -49,7 +50,7 @@ import java.util.stream.Stream;
  */
 public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Timeout for the proxy to apply a reloaded configuration. */
-    private static final long RELOAD_SECONDS = 10;
+    private static final Duration RELOAD_LIMIT = Duration.ofSeconds(10);
 
     /** Protocols of applications whose requests the load balancer does not see. */
     private static final List<String> NOT_HTTP =
@@ -390,10 +391,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     public boolean awaitInForce() {
         // Static backends with host names reach the control loop only after their lookups.
         staticApplications();
-        return control.change(registry -> false)
-                .thenApply(status -> true)
-                .completeOnTimeout(false, RELOAD_SECONDS, TimeUnit.SECONDS)
-                .join();
+        return TimeLimit.awaitOrElse(control.change(registry -> false).thenApply(status -> true), RELOAD_LIMIT, false);
     }
 
     private SharedConfigReader.Result read(Configuration all) {
@@ -402,7 +400,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Reloads the configuration file, and waits up to {@value #RELOAD_SECONDS} seconds until the proxy uses it.
+     * Reloads the configuration file, and waits up to {@link #RELOAD_LIMIT} until the proxy uses it.
      *
      * @param others called with the new configuration if it is valid
      */
@@ -423,16 +421,15 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private Optional<String> whyNotApplied() {
         // The file's own applications take another way, as an announcement.
-        return applied()
+        CompletableFuture<Optional<String>> outcome = applied()
                 .thenCompose(done -> control.change(registry -> false))
                 .handle((done, failure) -> Optional.ofNullable(failure)
-                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"))
-                .completeOnTimeout(
-                        Optional.of("the routes, which were not updated within " + RELOAD_SECONDS
-                                + " s; check the log and 'scrimp status'"),
-                        RELOAD_SECONDS,
-                        TimeUnit.SECONDS)
-                .join();
+                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"));
+        return TimeLimit.awaitOrElse(
+                outcome,
+                RELOAD_LIMIT,
+                Optional.of("the routes, which were not updated within " + RELOAD_LIMIT.toSeconds()
+                        + " s; check the log and 'scrimp status'"));
     }
 
     @Override

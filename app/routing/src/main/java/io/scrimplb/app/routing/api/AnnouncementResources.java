@@ -19,6 +19,7 @@ import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.lease.LeaseException;
 import io.scrimplb.app.routing.lease.LeaseRequest;
@@ -39,7 +40,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -57,7 +57,7 @@ public final class AnnouncementResources {
             ScalarTypes.duration(LeaseService.MIN_LENGTH, LeaseService.MAX_LENGTH);
 
     /** Timeout for lease operations, long enough to cover a connection attempt to the endpoint. */
-    private static final long WAIT_SECONDS = 8;
+    private static final Duration WAIT = Duration.ofSeconds(8);
 
     /** @param served whether clients can reach the endpoint, which decides the status of the response */
     private record Entry(
@@ -278,7 +278,7 @@ public final class AnnouncementResources {
 
     private static <T> T await(CompletableFuture<T> answer) throws IOException {
         try {
-            return answer.get(WAIT_SECONDS, TimeUnit.SECONDS);
+            return TimeLimit.await(answer, WAIT);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof LeaseException refused) {
                 throw new RequestRefusedException(
@@ -288,7 +288,7 @@ public final class AnnouncementResources {
         } catch (TimeoutException e) {
             throw new RequestRefusedException(
                     504,
-                    "timed out after " + WAIT_SECONDS
+                    "timed out after " + WAIT.toSeconds()
                             + " s, so it is unknown whether the change was made; it is safe to try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

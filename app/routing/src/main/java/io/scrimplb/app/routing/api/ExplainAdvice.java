@@ -37,12 +37,21 @@ final class ExplainAdvice {
 
     private static final int MAX_PROBLEMS = 5;
 
-    private final TimeLimitedReader lookups = new TimeLimitedReader(LOOKUP_LIMIT, MAX_LOOKUPS);
+    private final TimeLimitedReader lookups;
     private final Supplier<Status> status;
     private final Supplier<List<ClosedRoute>> closedRoutes;
     private final HostLookup lookup;
 
     ExplainAdvice(Supplier<Status> status, Supplier<List<ClosedRoute>> closedRoutes, HostLookup lookup) {
+        this(status, closedRoutes, lookup, LOOKUP_LIMIT);
+    }
+
+    ExplainAdvice(
+            Supplier<Status> status,
+            Supplier<List<ClosedRoute>> closedRoutes,
+            HostLookup lookup,
+            Duration lookupLimit) {
+        this.lookups = new TimeLimitedReader(lookupLimit, MAX_LOOKUPS);
         this.closedRoutes = closedRoutes;
         this.status = status;
         this.lookup = lookup;

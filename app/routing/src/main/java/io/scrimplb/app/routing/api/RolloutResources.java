@@ -7,15 +7,16 @@ import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.Decision;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -23,7 +24,7 @@ import java.util.concurrent.TimeoutException;
  * application's versions. Thread-safe.
  */
 public record RolloutResources(RolloutService rollouts) {
-    private static final int WAIT_SECONDS = 10;
+    private static final Duration WAIT = Duration.ofSeconds(10);
 
     public List<Resource> resources() {
         return Arrays.stream(RolloutAction.values())
@@ -46,13 +47,13 @@ public record RolloutResources(RolloutService rollouts) {
         }
         boolean onlyShown = Boolean.parseBoolean(dryRun);
         try {
-            return reply(rollouts.decide(
-                            request.variable("name"),
-                            action,
-                            version.get(),
-                            "operator " + request.caller().name(),
-                            onlyShown)
-                    .get(WAIT_SECONDS, TimeUnit.SECONDS));
+            var decision = rollouts.decide(
+                    request.variable("name"),
+                    action,
+                    version.get(),
+                    "operator " + request.caller().name(),
+                    onlyShown);
+            return reply(TimeLimit.await(decision, WAIT));
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RolloutAction.Refused refused) {
                 return Reply.text(409, String.valueOf(refused.getMessage()));
@@ -60,7 +61,7 @@ public record RolloutResources(RolloutService rollouts) {
             throw new IOException(e);
         } catch (TimeoutException e) {
             return Reply.text(
-                    504, "timed out after " + WAIT_SECONDS + " s; check the application's status before you try again");
+                    504, "timed out after " + WAIT.toSeconds() + " s; check the application's status before you try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Reply.text(

@@ -56,6 +56,7 @@ public final class ApplicationChecks implements AutoCloseable {
 
     private final Readiness readiness;
     private final LocalEndpoint.Finder local;
+    private final Duration firstResponse;
     private @Nullable LocalHealthChecks checks;
     private boolean closed;
     private Map<Application, InetSocketAddress> followed = Map.of();
@@ -63,6 +64,11 @@ public final class ApplicationChecks implements AutoCloseable {
 
     /** @param readiness must not block */
     public ApplicationChecks(Readiness readiness, LocalEndpoint.Finder local) {
+        this(readiness, local, FIRST_RESPONSE);
+    }
+
+    ApplicationChecks(Readiness readiness, LocalEndpoint.Finder local, Duration firstResponse) {
+        this.firstResponse = firstResponse;
         this.local = local;
         this.readiness = readiness;
     }
@@ -126,7 +132,7 @@ public final class ApplicationChecks implements AutoCloseable {
                         own.flatMap(HealthCheckSpec::host),
                         strict ? NO_SERVER_ERROR : STARTED,
                         MAX_INTERVAL,
-                        FIRST_RESPONSE,
+                        firstResponse,
                         1,
                         1));
         CompletableFuture<CheckResult> result = new CompletableFuture<>();

@@ -187,7 +187,8 @@ public final class LeaseService implements Feature {
         } else {
             checks.checkNow(endpoint -> endpoint.member().equals(lease.id()), last -> answer.complete(true));
         }
-        return answer.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS);
+        Worker.Scheduled timeout = worker.afterTimeout(limit, () -> answer.complete(false));
+        return answer.whenComplete((answered, failure) -> timeout.cancel());
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.api;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -25,6 +26,10 @@ final class ExplainAdviceTest {
     private static final HostLookup EXISTS = host -> new InetAddress[] {InetAddress.getLoopbackAddress()};
 
     private static List<String> advice(String url, HostLookup lookup, Problem... problems) {
+        return advice(url, NEVER, lookup, problems);
+    }
+
+    private static List<String> advice(String url, Duration lookupLimit, HostLookup lookup, Problem... problems) {
         Status status = new Status(
                 "1",
                 "lb",
@@ -50,7 +55,7 @@ final class ExplainAdviceTest {
                 Optional.empty(),
                 new Fate(Fate.Kind.ANSWERED, 404, "404", Optional.empty()),
                 List.of());
-        return new ExplainAdvice(() -> status, List::of, lookup).about(request, unknown);
+        return new ExplainAdvice(() -> status, List::of, lookup, lookupLimit).about(request, unknown);
     }
 
     @Test
@@ -85,7 +90,7 @@ final class ExplainAdviceTest {
                 .startsWith("wiki.test has no address in DNS");
 
         CountDownLatch never = new CountDownLatch(1);
-        assertThat(advice("https://wiki.test/", host -> {
+        assertThat(advice("https://wiki.test/", Duration.ofMillis(10), host -> {
                     try {
                         never.await();
                     } catch (InterruptedException e) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.condition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -21,7 +22,6 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.Part;
@@ -72,7 +72,7 @@ class MemberConditionsTest {
                                 BalancePolicy.ROUND_ROBIN,
                                 List.of(new EndpointSpec("handle-of-web", address, 100, false)))),
                         LimitSpec.defaults(),
-                        TimeoutSpec.defaults(),
+                        TestTimeouts.SPEC,
                         List.of())))
                 .isEmpty();
         client = new Socket(

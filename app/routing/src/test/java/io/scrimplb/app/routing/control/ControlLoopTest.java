@@ -47,6 +47,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -73,7 +74,7 @@ class ControlLoopTest {
     private ControlLoop start(
             Function<ProxySpec, List<SpecProblem>> proxy, Duration swapInterval, Duration retryInterval) {
         Clock clock = new AdjustedClock(Clock.systemUTC(), ahead::get);
-        Registry registry = new Registry("lb", TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES);
+        Registry registry = TestCluster.timelessRegistry(clock);
         ControlOutput output = new ControlOutput() {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {
@@ -203,14 +204,14 @@ class ControlLoopTest {
         loop.change(registry -> {
                     long end = System.nanoTime() + SwapThrottle.CREDIT_NANOS * 2;
                     while (System.nanoTime() < end) {
-                        Thread.onSpinWait();
+                        LockSupport.parkNanos(end - System.nanoTime());
                     }
                     return false;
                 })
-                .get(1, TimeUnit.MINUTES);
+                .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
 
         loop.announced(backend(1), announcement(1, http("blog")), FACTS);
-        loop.change(registry -> false).get(1, TimeUnit.MINUTES);
+        loop.change(registry -> false).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
 
         assertThat(last().routes()).hasSize(1);
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,7 +32,7 @@ final class ApplicationChecksTest {
         try (ApplicationChecks checks =
                 new ApplicationChecks((name, ready) -> told.add(name + " " + ready), address -> Optional.empty())) {
             checks.follow(Map.of(
-                    application(port, "/", "{\"health\":{\"path\":\"/\",\"up\":1}}"),
+                    application(port, "/", "{\"health\":{\"path\":\"/\",\"up\":1,\"timeout\":\"1m\"}}"),
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
             checked.acquire();
             first.stop(0);
@@ -58,7 +59,7 @@ final class ApplicationChecksTest {
             exchange.close();
         });
         broken.start();
-        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {}, address -> Optional.empty())) {
+        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {}, address -> Optional.empty(), NEVER)) {
             Application blog = application(broken.getAddress().getPort(), "/blog", "{\"filters\":[" + filter + "]}");
             assertThat(checks.checkOnce(blog, broken.getAddress(), true).get().reason())
                     .contains("returned 500");

@@ -1,8 +1,10 @@
 package io.scrimplb.app.routing.health;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.membership.ClusterView;
@@ -17,7 +19,6 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.LocalHttp;
 import java.net.InetSocketAddress;
@@ -36,12 +37,12 @@ class SharedHealthChecksTest {
     }
 
     private static ProxySpec checking(InetSocketAddress endpoint) {
-        HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofMillis(20), Duration.ofSeconds(20), 1, 3);
+        HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofMillis(20), NEVER, 1, 3);
         UpstreamSpec upstream = new UpstreamSpec(
                         "web", BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec("web-1", endpoint, 1, false)))
                 .with(new EndpointPolicy(Optional.of(check), 0, Duration.ZERO));
         return new ProxySpec(
-                1, List.of(), List.of(), List.of(upstream), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of());
+                1, List.of(), List.of(), List.of(upstream), LimitSpec.defaults(), TestTimeouts.SPEC, List.of());
     }
 
     @Test

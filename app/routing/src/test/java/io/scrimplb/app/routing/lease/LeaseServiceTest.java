@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
@@ -47,6 +48,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,11 +96,15 @@ class LeaseServiceTest {
     }
 
     private LeaseService service() {
-        return service(new Peers(), Worker.named("leases"));
+        return service(new Peers(), new PatientWorker("leases"));
     }
 
     private LeaseService service(Peers peers, Worker worker) {
-        files = new SavedStates(new StateDirectory(directory), Worker::named);
+        return service(peers, worker, PatientWorker::new);
+    }
+
+    private LeaseService service(Peers peers, Worker worker, Function<String, Worker> disk) {
+        files = new SavedStates(new StateDirectory(directory), disk);
         Roster roster = new Roster(peers, files, new ManualWorker(), Clock.systemUTC());
         roster.open();
         return new LeaseService(
@@ -226,15 +232,24 @@ class LeaseServiceTest {
         stop();
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("other", new Peers());
-        leases = service(network.join("own", new Peers()), Worker.named("leases"));
-        open();
+        ManualWorker worker = new ManualWorker();
+        leases = service(network.join("own", new Peers()), worker, name -> worker);
+        runUntilDone(worker, Worker.callOnce("open", this::open));
         network.partition("other");
 
-        assertThat(leases.announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"))
-                        .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
-                        .replication()
-                        .message())
+        var announced = leases.announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"));
+        worker.advance(Duration.ofSeconds(3));
+
+        assertThat(runUntilDone(worker, announced).replication().message())
                 .isEqualTo("provisional: saved on 1 of 2: other is away");
+    }
+
+    private static <T> T runUntilDone(ManualWorker worker, CompletableFuture<T> result) {
+        await().until(() -> {
+            worker.runDue();
+            return result.isDone();
+        });
+        return result.join();
     }
 
     @Test
@@ -267,7 +282,7 @@ class LeaseServiceTest {
         stop();
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("other", new Peers());
-        leases = service(network.join("own", new Peers()), Worker.named("leases"));
+        leases = service(network.join("own", new Peers()), new PatientWorker("leases"));
         AtomicInteger digests = new AtomicInteger();
         network.tap(message -> {
             // A mutual comparison greets the other load balancer, and is not a regular one.

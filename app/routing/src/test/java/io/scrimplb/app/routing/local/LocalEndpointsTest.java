@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.proxy.ProxyEngine;
@@ -24,6 +25,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -134,13 +136,17 @@ final class LocalEndpointsTest {
 
     private int apply(EndpointProtocol protocol, EndpointSpec... endpoints) {
         boolean raw = protocol == EndpointProtocol.RAW;
-        assertThat(proxy.apply(ProxySpec.of(
+        assertThat(proxy.apply(new ProxySpec(
+                        1,
                         List.of(raw ? new TcpListenerSpec("in", ANY_PORT, "a") : new HttpListenerSpec("in", ANY_PORT)),
                         raw ? List.of() : List.of(new RouteSpec("in", "site.test", "/", "a")),
                         List.of(new UpstreamSpec(
                                         "a", BalancePolicy.ROUND_ROBIN, List.of(endpoints), ConnectionSpec.of(protocol))
                                 .with(endpointPolicy)
-                                .with(QueueSpec.DEFAULT.withoutWaiting())))))
+                                .with(QueueSpec.DEFAULT.withoutWaiting())),
+                        LimitSpec.defaults(),
+                        TestTimeouts.SPEC,
+                        List.of())))
                 .isEmpty();
         return proxy.boundListeners().get("in").getPort();
     }

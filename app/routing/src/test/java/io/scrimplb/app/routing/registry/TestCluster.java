@@ -95,6 +95,11 @@ public final class TestCluster {
         see();
     }
 
+    /** A registry with the default policy, for which no time passes except on the wall clock. */
+    public static Registry timelessRegistry(Clock wallClock) {
+        return new Registry("lb", policy(List.of()), wallClock, () -> 0, NO_CERTIFICATES, Set::of);
+    }
+
     public static RegistryPolicy policy(List<String> allowedDomains) {
         return policy(new ClaimPolicy(
                 LISTEN_PORTS,

@@ -8,6 +8,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.condition.ConditionReports;
@@ -37,7 +38,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Announcer implements Feature, MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Announcer.class);
-    private static final long PROBE_SECONDS = 2;
+    private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
     /** Delivers announcements to the load balancers. Implementations must not block. */
     public interface Audience {
@@ -201,13 +201,10 @@ public final class Announcer implements Feature, MembershipEvents {
         return problems;
     }
 
-    /** Waits until the applications' ports have been probed, for at most {@code PROBE_SECONDS}. */
+    /** Waits until the applications' ports have been probed, for at most {@code PROBE_LIMIT}. */
     public void awaitProbe() {
         if (!announcement().applications().isEmpty()) {
-            probe.pending()
-                    .exceptionally(closed -> false)
-                    .completeOnTimeout(false, PROBE_SECONDS, TimeUnit.SECONDS)
-                    .join();
+            var unused = TimeLimit.awaitOrElse(probe.pending().exceptionally(closed -> false), PROBE_LIMIT, false);
         }
     }
 

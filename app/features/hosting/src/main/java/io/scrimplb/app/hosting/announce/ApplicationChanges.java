@@ -19,6 +19,7 @@ import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.process.SocketTable;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
@@ -485,10 +486,10 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** Repeats an inquiry until it is answered or times out. A {@code SERVING} inquiry also waits for the routes. */
     private Placement ask(Inquiry inquiry) throws RefusedException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        TimeLimit limit = new TimeLimit(PATIENCE);
         boolean answered = false;
         answers.clear();
-        for (int round = 1; System.nanoTime() - end < 0; round++) {
+        for (int round = 1; !limit.isOver(); round++) {
             inquire(inquiry, round);
             long next = System.nanoTime() + ASK_AGAIN.after(round).toNanos();
             for (Placement answer = poll(next); answer != null; answer = poll(next)) {
@@ -590,11 +591,11 @@ public final class ApplicationChanges implements MembershipEvents {
      * and would guard its routes again.
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
         answers.clear();
-        for (int round = 1; System.nanoTime() - end < 0; round++) {
+        for (int round = 1; !limit.isOver(); round++) {
             Set<Long> awaited = new HashSet<>();
             for (Member balancer :
                     cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of())) {

@@ -18,6 +18,7 @@ import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.Decision;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,7 +32,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
@@ -43,7 +43,7 @@ public record DeployResources(Deploys deploys, ApplicationChanges changes) {
      * Maximum time that an API request waits for the result of a deploy operation. It is shorter than the CLI's request
      * timeout, so that the CLI gets a response before it gives up.
      */
-    private static final long WAIT_SECONDS = 15;
+    private static final Duration WAIT = Duration.ofSeconds(15);
 
     private static final Set<String> FIELDS =
             Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams", "restart-containers");
@@ -181,7 +181,7 @@ public record DeployResources(Deploys deploys, ApplicationChanges changes) {
     private static Reply answer(CompletableFuture<DeployStatus> result, Function<DeployStatus, Reply> reply)
             throws IOException {
         try {
-            return reply.apply(result.get(WAIT_SECONDS, TimeUnit.SECONDS));
+            return reply.apply(TimeLimit.await(result, WAIT));
         } catch (ExecutionException e) {
             if (e.getCause() instanceof DeployRefused refused) {
                 return Reply.text(refused.isUnknown() ? 404 : 409, String.valueOf(refused.getMessage()));
@@ -193,7 +193,7 @@ public record DeployResources(Deploys deploys, ApplicationChanges changes) {
         } catch (TimeoutException e) {
             return Reply.text(
                     504,
-                    "the operation is still running after " + WAIT_SECONDS
+                    "the operation is still running after " + WAIT.toSeconds()
                             + " s; do not stop any version until 'scrimp status' shows the result");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import java.time.Duration;
@@ -35,8 +36,11 @@ final class DeployProgress {
     private long stepNanos;
     private boolean aborted;
 
-    /** When the CLI last polled this deploy, or null if the deploy does not depend on a polling CLI. */
-    private @Nullable Long renewedNanos;
+    /** Runs since the CLI last polled this deploy. It is null if the deploy does not depend on a polling CLI. */
+    private @Nullable TimeLimit lease;
+
+    /** The clock of {@link #lease}: the latest time that a caller has passed in. */
+    private long latestNanos;
 
     DeployProgress(String application, long nowNanos) {
         this.application = application;
@@ -52,7 +56,8 @@ final class DeployProgress {
      * gap longer than {@code LEASE} causes the deploy to be abandoned.
      */
     void renew(long nowNanos) {
-        renewedNanos = nowNanos;
+        latestNanos = nowNanos;
+        lease = new TimeLimit(LEASE, () -> latestNanos);
     }
 
     void abort() {
@@ -64,7 +69,8 @@ final class DeployProgress {
      * stays true.
      */
     boolean isAbandoned(long nowNanos) {
-        aborted |= renewedNanos != null && nowNanos - renewedNanos > LEASE.toNanos();
+        latestNanos = nowNanos;
+        aborted |= lease != null && lease.isOver();
         return aborted;
     }
 

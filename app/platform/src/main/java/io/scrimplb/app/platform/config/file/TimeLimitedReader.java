@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.file;
 
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -8,7 +9,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -63,7 +63,7 @@ public final class TimeLimitedReader {
             throw noThread;
         }
         try {
-            return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            return TimeLimit.await(task, limit);
         } catch (TimeoutException stuck) {
             throw new IOException("could not be read within " + limit.toSeconds()
                     + " s; is it a pipe, or on an unreachable network?");

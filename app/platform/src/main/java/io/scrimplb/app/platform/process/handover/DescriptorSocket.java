@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.process.handover;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class DescriptorSocket implements AutoCloseable {
 
     /** Sends copies of the descriptors to the process listening at the path. */
     static void send(Path path, List<Integer> descriptors, Duration limit) throws IOException {
-        long deadline = System.nanoTime() + limit.toNanos();
+        TimeLimit deadline = new TimeLimit(limit);
         Socket socket = Socket.newSocketDomain();
         try {
             socket.connect(new DomainSocketAddress(path.toString()));
@@ -88,7 +89,7 @@ final class DescriptorSocket implements AutoCloseable {
      *     closed in that case
      */
     List<Integer> receive(int count, Duration limit) throws IOException {
-        long deadline = System.nanoTime() + limit.toNanos();
+        TimeLimit deadline = new TimeLimit(limit);
         byte[] address = new byte[Socket.UDS_SUN_PATH_SIZE + 1];
         int accepted = listening.accept(address);
         while (accepted < 0) {
@@ -120,8 +121,8 @@ final class DescriptorSocket implements AutoCloseable {
         }
     }
 
-    private static void await(long deadlineNanos) throws IOException {
-        if (System.nanoTime() - deadlineNanos >= 0) {
+    private static void await(TimeLimit deadline) throws IOException {
+        if (deadline.isOver()) {
             throw new IOException("the sockets did not arrive in time");
         }
         LockSupport.parkNanos(PAUSE_NANOS);

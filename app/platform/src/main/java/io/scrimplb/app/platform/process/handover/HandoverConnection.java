@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.process.handover;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.handover.HandoverException.Kind;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +48,7 @@ final class HandoverConnection implements AutoCloseable {
     private static final int MAX_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 4096;
-    private static final long WRITE_MILLIS = 5_000;
+    private static final Duration WRITE_LIMIT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(HandoverConnection.class);
 
     private final SocketChannel channel;
@@ -79,11 +79,11 @@ final class HandoverConnection implements AutoCloseable {
     void send(String type, Object fields) throws HandoverException {
         ObjectNode message = Json.object().put(TYPE, type).setAll(Json.tree(fields));
         ByteBuffer bytes = ByteBuffer.wrap((Json.text(message) + "\n").getBytes(StandardCharsets.UTF_8));
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WRITE_MILLIS);
+        TimeLimit deadline = new TimeLimit(WRITE_LIMIT);
         try {
             while (bytes.hasRemaining()) {
                 if (channel.write(bytes) == 0) {
-                    if (System.nanoTime() - deadline >= 0) {
+                    if (deadline.isOver()) {
                         throw new HandoverException(
                                 Kind.SILENT, "the other process is not reading from the connection");
                     }
@@ -163,7 +163,7 @@ final class HandoverConnection implements AutoCloseable {
     }
 
     private String line(Duration limit) throws HandoverException {
-        long deadline = System.nanoTime() + limit.toNanos();
+        TimeLimit deadline = new TimeLimit(limit);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         while (line.size() < MAX_BYTES) {
             while (received.hasRemaining()) {
@@ -178,18 +178,15 @@ final class HandoverConnection implements AutoCloseable {
         throw new HandoverException(Kind.SILENT, "its message is too long");
     }
 
-    private void fill(long deadlineNanos, Duration limit) throws HandoverException {
+    private void fill(TimeLimit deadline, Duration limit) throws HandoverException {
         try {
             received.clear();
             int count = channel.read(received);
-            // Check the deadline only after a read has found nothing. If this process was paused past the deadline, a
-            // response that arrived in the meantime is still accepted.
             while (count == 0) {
-                long left = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-                if (left <= 0) {
+                if (deadline.isOver()) {
                     throw new HandoverException(Kind.SILENT, "it has not responded for " + limit.toSeconds() + " s");
                 }
-                selector.select(left);
+                selector.select(deadline.nextWaitMillis());
                 selector.selectedKeys().clear();
                 count = channel.read(received);
             }

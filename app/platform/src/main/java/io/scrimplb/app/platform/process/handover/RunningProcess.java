@@ -82,9 +82,15 @@ public final class RunningProcess implements AutoCloseable {
      */
     public static Optional<RunningProcess> find(StateDirectory state, String lock, String version)
             throws HandoverException {
+        return find(state, lock, version, SEARCH);
+    }
+
+    /** @param search how long to keep trying while the lock is held and nothing listens */
+    static Optional<RunningProcess> find(StateDirectory state, String lock, String version, Duration search)
+            throws HandoverException {
         Path directory = state.below(HandoverServer.DIRECTORY).path();
         Path socket = directory.resolve(HandoverServer.SOCKET);
-        long deadline = System.nanoTime() + SEARCH.toNanos();
+        long deadline = System.nanoTime() + search.toNanos();
         while (true) {
             try {
                 SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));

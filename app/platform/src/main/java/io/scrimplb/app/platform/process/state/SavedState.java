@@ -317,14 +317,17 @@ public final class SavedState {
         }
     }
 
-    void close(Duration limit) {
-        if (!worker.close(limit) && writing) {
+    /** Returns whether the last write has ended within the limit. */
+    boolean close(Duration limit) {
+        boolean ended = worker.close(limit);
+        if (!ended && writing) {
             log.warn("the latest changes to {} might be lost, because the disk does not respond", path());
         }
         CompletableFuture<Optional<String>> unwritten = takeNext();
         if (unwritten != null) {
             unwritten.complete(Optional.of("the disk does not respond"));
         }
+        return ended;
     }
 
     private Path path() {

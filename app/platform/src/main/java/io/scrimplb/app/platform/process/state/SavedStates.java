@@ -122,13 +122,16 @@ public final class SavedStates implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits up to two seconds for pending writes, then unlocks the directory. Idempotent. */
+    /** Waits for pending writes until one takes over two seconds, then unlocks the directory. Idempotent. */
     @Override
     public void close() {
         if (!closed.getAndSet(true)) {
-            long end = System.nanoTime() + CLOSE_LIMIT.toNanos();
             files.forEach(SavedState::flush);
-            files.forEach(file -> file.close(Duration.ofNanos(end - System.nanoTime())));
+            Duration limit = CLOSE_LIMIT;
+            for (SavedState file : files) {
+                // The files are written at the same time, so after one has timed out, the others have had their time.
+                limit = file.close(limit) ? limit : Duration.ZERO;
+            }
             directory.close();
         }
     }

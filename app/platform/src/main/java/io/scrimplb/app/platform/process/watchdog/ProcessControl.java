@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.process.watchdog;
 
+import io.scrimplb.app.platform.process.TimeLimit;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -67,10 +68,12 @@ final class ProcessControl implements Watchdog.Machine {
      */
     @Override
     public void end(byte[] line) {
-        long begin = System.nanoTime();
+        // An interrupted thread would not wait.
+        var unused = Thread.interrupted();
         lastLine = line;
         LockSupport.unpark(logWriter);
-        while (!lastLineTaken && System.nanoTime() - begin < LAST_LINE_NANOS) {
+        // Count steps, so that a pause of the process does not use up the time. A TimeLimit would need memory.
+        for (long waited = 0; !lastLineTaken && waited < LAST_LINE_NANOS; waited += STEP_NANOS) {
             LockSupport.parkNanos(STEP_NANOS);
         }
         Runtime.getRuntime().halt(FAILED);

@@ -4,6 +4,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.ConfigStore;
@@ -26,7 +27,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,7 +48,7 @@ public final class EmbeddedStore implements ConfigStore {
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     /** Keeps {@link #save} from blocking forever if the worker hangs. */
-    private static final long SAVE_SECONDS = 15;
+    private static final Duration SAVE_LIMIT = Duration.ofSeconds(15);
 
     /** Maximum number of problems that are listed when an edit is rejected. */
     private static final int MAX_PROBLEMS = 20;
@@ -119,7 +119,7 @@ public final class EmbeddedStore implements ConfigStore {
     @Override
     public SaveResult save(Edit edit) throws StoreException {
         try {
-            return submit(edit).get(SAVE_SECONDS, TimeUnit.SECONDS);
+            return TimeLimit.await(submit(edit), SAVE_LIMIT);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof StoreException refused) {
                 throw refused;
@@ -140,13 +140,13 @@ public final class EmbeddedStore implements ConfigStore {
         if (closed) {
             refuseWaiting();
         }
-        worker.execute(() -> apply(edit, worker.millis() + CATCH_UP_WAIT.toMillis(), result));
+        worker.execute(() -> apply(edit, new TimeLimit(CATCH_UP_WAIT, worker::nanoTime), result));
         return result;
     }
 
-    private void apply(Edit edit, long deadlineMillis, CompletableFuture<SaveResult> result) {
-        if (!(table.firstCatchUp().isDone() && table.isCaughtUp()) && worker.millis() < deadlineMillis) {
-            worker.after(CATCH_UP_POLL, () -> apply(edit, deadlineMillis, result));
+    private void apply(Edit edit, TimeLimit catchingUp, CompletableFuture<SaveResult> result) {
+        if (!(table.firstCatchUp().isDone() && table.isCaughtUp()) && !catchingUp.isOver()) {
+            worker.after(CATCH_UP_POLL, () -> apply(edit, catchingUp, result));
         } else if (waiting.remove(result)) {
             try {
                 DocumentHistory edited = edited(edit);

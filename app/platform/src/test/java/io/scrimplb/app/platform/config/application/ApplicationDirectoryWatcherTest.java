@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
@@ -56,7 +56,7 @@ class ApplicationDirectoryWatcherTest {
     /** One process from its start to its end. Returns its first reading. */
     private ApplicationDirectory.Reading runUntil(Path state, Callable<Boolean> done) {
         List<ApplicationDirectory.Reading> readings = new CopyOnWriteArrayList<>();
-        try (var files = new SavedStates(new StateDirectory(state), Worker::named);
+        try (var files = new SavedStates(new StateDirectory(state), PatientWorker::new);
                 var running = ApplicationDirectoryWatcher.start(
                         new ApplicationDirectory(directory, List.of(), List.of()), Optional.of(files), readings::add)) {
             await().atMost(PROMPTLY).until(done);
@@ -110,7 +110,7 @@ class ApplicationDirectoryWatcherTest {
         write("a.scrimp.json", "a", 1);
         watch(directory);
 
-        Files.writeString(directory.resolve("b.scrimp.json"), "{");
+        replace("b.scrimp.json", "{");
 
         await().atMost(PROMPTLY)
                 .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
@@ -196,7 +196,11 @@ class ApplicationDirectoryWatcherTest {
     }
 
     private void write(String file, String name, int port) throws IOException {
-        Path draft = Files.writeString(directory.resolve("." + file), application(name, port));
+        replace(file, application(name, port));
+    }
+
+    private void replace(String file, String text) throws IOException {
+        Path draft = Files.writeString(directory.resolve("." + file), text);
         // REPLACE_EXISTING would delete the old file first, and a scan could find none.
         Files.move(draft, directory.resolve(file), StandardCopyOption.ATOMIC_MOVE);
     }

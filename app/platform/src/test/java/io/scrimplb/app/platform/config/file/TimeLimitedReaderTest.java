@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.file;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -53,7 +54,7 @@ class TimeLimitedReaderTest {
     @Test
     void passesOnExceptions() {
         assertThatIOException()
-                .isThrownBy(() -> TimeLimitedReader.FILES.read(() -> Files.readString(directory.resolve("none"))))
+                .isThrownBy(() -> new TimeLimitedReader(NEVER, 1).read(() -> Files.readString(directory.resolve("none"))))
                 .isInstanceOf(NoSuchFileException.class);
     }
 

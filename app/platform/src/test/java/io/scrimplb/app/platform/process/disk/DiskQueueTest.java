@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.process.disk;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,7 +50,7 @@ final class DiskQueueTest {
 
     @Test
     void aClientThatFillsTheQueueNeitherBlocksNorDelaysAnother() throws IOException {
-        hang(Duration.ofHours(1));
+        hang(NEVER);
         for (int i = 0; i <= DiskQueue.MAX_WAITING; i++) {
             submit("2001:db8:0:" + i + "::1");
         }
@@ -64,7 +65,7 @@ final class DiskQueueTest {
 
     @Test
     void aFullQueueAcceptsOnlyTransfersInProgressUntilATaskIsCancelled() throws IOException {
-        hang(Duration.ofHours(1));
+        hang(NEVER);
         DiskQueue.Ticket first = submit("192.0.2.200");
         for (int i = 1; i <= DiskQueue.MAX_WAITING; i++) {
             submit("192.0.2." + i % 100);
@@ -94,7 +95,7 @@ final class DiskQueueTest {
 
     @Test
     void closesFilesBeforeItOpensMoreAndSurvivesErrors() throws IOException {
-        hang(Duration.ofHours(1));
+        hang(NEVER);
         submit("192.0.2.1");
         queue.execute(() -> {
             throw new InternalError("expected by the test");
@@ -108,7 +109,7 @@ final class DiskQueueTest {
 
     @Test
     void waitsForABusyEventLoop() throws IOException {
-        queue = new DiskQueue("test");
+        queue = new DiskQueue("test", NEVER, DiskQueue.MAX_THREADS);
         BlockingQueue<Runnable> loop = new LinkedBlockingQueue<>();
         StubCall busy = new StubCall("192.0.2.1", loop::add);
         for (int i = 0; i <= DiskQueue.MAX_UNDELIVERED; i++) {

@@ -335,7 +335,8 @@ class HandoverTest {
         StateDirectory locked = state.below(LOCK).forThisProcessAlone();
         locked.hold();
 
-        assertThatThrownBy(this::find).hasMessageContaining("runs an older version");
+        assertThatThrownBy(() -> RunningProcess.find(state, LOCK, "2", Duration.ofMillis(50)))
+                .hasMessageContaining("runs an older version");
         locked.close();
     }
 

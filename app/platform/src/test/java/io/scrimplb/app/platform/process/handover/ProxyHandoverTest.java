@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
@@ -13,7 +14,6 @@ import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.testing.RefusingAddress;
@@ -74,7 +74,7 @@ class ProxyHandoverTest {
             listeners.add(new HttpListenerSpec("port " + address.getPort(), address));
         }
         assertThat(proxy.apply(new ProxySpec(
-                        1, listeners, List.of(), List.of(), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of())))
+                        1, listeners, List.of(), List.of(), LimitSpec.defaults(), TestTimeouts.SPEC, List.of())))
                 .isEmpty();
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,7 +63,8 @@ final class SavedStateTest {
     @Test
     void aFileThatHangsHoldsUpNeitherOthersNorTheEnd() {
         CompletableFuture<String> hanging = new CompletableFuture<>();
-        try (SavedStates files = new SavedStates(new StateDirectory(state), Worker::named)) {
+        Function<String, Worker> workers = name -> name.equals("save-a") ? Worker.named(name) : new PatientWorker(name);
+        try (SavedStates files = new SavedStates(new StateDirectory(state), workers)) {
             var unused = files.file("a", "").save(hanging::join);
             unused = files.file("b", "").save(Duration.ofHours(1), () -> "text");
         }
@@ -72,7 +75,7 @@ final class SavedStateTest {
 
     @Test
     void afterAFailedReplacementEveryFileIsWrittenAgain() throws IOException {
-        SavedStates files = new SavedStates(new StateDirectory(state), Worker::named);
+        SavedStates files = new SavedStates(new StateDirectory(state), PatientWorker::new);
         files.open();
         Path onlyRead = Files.writeString(state.resolve("cluster/a"), "read");
         assertThat(files.file("a", "").read(text -> text)).contains("read");

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edits;
@@ -54,7 +55,8 @@ final class EmbeddedStoreTest {
                         new StateDirectory(directory.resolve(name)),
                         candidate -> List.of(),
                         peers.get(name),
-                        Rosters.of(peers.get(name))));
+                        Rosters.of(peers.get(name)),
+                        PatientWorker::new));
         return stores.get(name);
     }
 

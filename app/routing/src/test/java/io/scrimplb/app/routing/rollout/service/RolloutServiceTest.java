@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
@@ -26,6 +27,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -49,7 +51,11 @@ final class RolloutServiceTest {
         final Features features;
         volatile ProxySpec spec = ProxySpec.empty();
 
-        Balancer(String id, Function<String, Worker> disk) throws StartException {
+        Balancer(String id) throws StartException {
+            this(id, PatientWorker::new, new PatientWorker("rollouts"));
+        }
+
+        Balancer(String id, Function<String, Worker> disk, Worker worker) throws StartException {
             TestCluster cluster =
                     new TestCluster().backend("a", catalog("1.0.0")).backend("b", catalog("1.0.1"));
             ControlLoop control = new ControlLoop(
@@ -71,7 +77,7 @@ final class RolloutServiceTest {
                     peers,
                     roster,
                     new SavedRollouts(files, new ClusterMark("one", "0000", "0000")),
-                    Worker.named("rollouts"));
+                    worker);
             features = new Features(FeatureGroup.BALANCER_ORDER);
             features.add(
                     FeatureGroup.OTHERS,
@@ -107,21 +113,29 @@ final class RolloutServiceTest {
 
     @Test
     void aRollBackReachesTheOthersWhileTheDiskHangs() throws Exception {
-        Balancer hanging = new Balancer("hanging", name -> new ManualWorker());
-        Balancer other = new Balancer("other", Worker::named);
+        ManualWorker worker = new ManualWorker();
+        Balancer hanging = new Balancer("hanging", name -> new ManualWorker(), worker);
+        Balancer other = new Balancer("other", name -> worker, worker);
         assertThat(other.newVersionWaits()).isFalse();
 
         var unused = hanging.decide(RolloutAction.PROMOTE);
         var decided = hanging.decide(RolloutAction.ROLL_BACK);
 
-        await().until(other::newVersionWaits);
+        await().until(() -> {
+            worker.runDue();
+            return other.newVersionWaits();
+        });
+        await().until(() -> {
+            worker.advance(Duration.ofSeconds(1));
+            return decided.isDone();
+        });
         assertThat(decided.get().replication().orElseThrow().message())
                 .isEqualTo("provisional: saved on 1 of 2: hanging cannot save it: the disk does not respond");
     }
 
     @Test
     void aRollBackSurvivesAFailedReplacement() throws Exception {
-        Balancer before = new Balancer("lb", Worker::named);
+        Balancer before = new Balancer("lb");
         before.decide(RolloutAction.ROLL_BACK).get();
         before.features.release();
         network.leave("lb");
@@ -129,6 +143,6 @@ final class RolloutServiceTest {
 
         before.files.restore();
 
-        assertThat(new Balancer("lb", Worker::named).newVersionWaits()).isTrue();
+        assertThat(new Balancer("lb").newVersionWaits()).isTrue();
     }
 }

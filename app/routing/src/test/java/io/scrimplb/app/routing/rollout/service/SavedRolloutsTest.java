@@ -4,7 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -102,6 +102,6 @@ class SavedRolloutsTest {
     }
 
     private SavedStates files() {
-        return new SavedStates(new StateDirectory(directory.resolve("state")), Worker::named);
+        return new SavedStates(new StateDirectory(directory.resolve("state")), PatientWorker::new);
     }
 }
