@@ -1,14 +1,14 @@
 package io.scrimplb.app.platform.process.program;
 
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.io.UntrustedText;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,6 +20,9 @@ public final class Program {
     private static final int MAX_OUTPUT_BYTES = 2_000;
 
     private static final int MAX_QUOTED_CHARACTERS = 500;
+
+    /** How often the output is read while we wait, so that a full pipe does not block the program. */
+    private static final long READ_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** Thrown if a program exits with a status other than 0. */
     public static final class ExitException extends IOException {
@@ -39,8 +42,7 @@ public final class Program {
 
     private final String call;
     private final Process process;
-    private final StringBuffer captured = new StringBuffer();
-    private final CountDownLatch outputEnded = new CountDownLatch(1);
+    private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
 
     private Program(String call, Process process) {
         this.call = call;
@@ -56,9 +58,7 @@ public final class Program {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
         try {
-            Program program = new Program(String.join(" ", command), builder.start());
-            var unused = Worker.runOnce("program", program::read).thenRun(program.outputEnded::countDown);
-            return program;
+            return new Program(String.join(" ", command), builder.start());
         } catch (IOException e) {
             throw new IOException(command.get(0) + " cannot be started: " + e.getMessage(), e);
         }
@@ -89,12 +89,7 @@ public final class Program {
         boolean ended = false;
         try {
             closeInput();
-            ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
-            if (ended) {
-                // Wait only briefly for the remaining output, because a child of the program may keep the pipe open
-                // indefinitely.
-                outputEnded.await(1, TimeUnit.SECONDS);
-            }
+            ended = awaitExit(limit);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("'" + call + "' was interrupted");
@@ -104,7 +99,7 @@ public final class Program {
                 process.destroyForcibly();
             }
         }
-        String output = UntrustedText.oneLine(captured.toString());
+        String output = UntrustedText.oneLine(captured.toString(StandardCharsets.UTF_8));
         if (ended && process.exitValue() == 0) {
             return output;
         }
@@ -125,7 +120,7 @@ public final class Program {
     public int stopAfter(Duration limit) throws IOException {
         closeInput();
         try {
-            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!awaitExit(limit)) {
                 process.toHandle().destroy();
             }
             return process.waitFor(1, TimeUnit.SECONDS) ? process.exitValue() : 137;
@@ -146,16 +141,23 @@ public final class Program {
         }
     }
 
-    /** Reads to the end, so that the program is never blocked by a full pipe. */
-    private void read() {
-        byte[] buffer = new byte[1024];
-        try (InputStream from = process.getInputStream()) {
-            for (int read = from.read(buffer); read >= 0; read = from.read(buffer)) {
-                int kept = Math.min(read, MAX_OUTPUT_BYTES - captured.length());
-                if (kept > 0) {
-                    captured.append(new String(buffer, 0, kept, StandardCharsets.UTF_8));
-                }
-            }
+    /** Returns whether the program has exited in time. If so, all its output has been read. */
+    private boolean awaitExit(Duration limit) throws InterruptedException {
+        TimeLimit time = new TimeLimit(limit);
+        boolean ended;
+        do {
+            ended = process.waitFor(Math.min(READ_PAUSE_NANOS, time.nextWait().toNanos()), TimeUnit.NANOSECONDS);
+            readAvailable();
+        } while (!ended && !time.isOver());
+        return ended;
+    }
+
+    /** Does not wait for the end of the output, because a child of the program may keep the pipe open indefinitely. */
+    private void readAvailable() {
+        try {
+            InputStream from = process.getInputStream();
+            byte[] bytes = from.readNBytes(from.available());
+            captured.write(bytes, 0, Math.min(bytes.length, MAX_OUTPUT_BYTES - captured.size()));
         } catch (IOException e) {
             // The program was killed. Keep the output captured so far.
         }
