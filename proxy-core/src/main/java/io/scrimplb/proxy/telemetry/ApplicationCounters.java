@@ -41,7 +41,12 @@ public final class ApplicationCounters {
 
     /** Counts an error. Must be called on the event loop with the given index. */
     public void countError(int loop, ErrorCause cause) {
-        counters.mark(loop, System.nanoTime());
+        countError(loop, cause, System.nanoTime());
+    }
+
+    /** @param nowNanos the current {@link System#nanoTime()} */
+    public void countError(int loop, ErrorCause cause, long nowNanos) {
+        counters.mark(loop, nowNanos);
         counters.add(loop, cause.ordinal(), 1);
     }
 

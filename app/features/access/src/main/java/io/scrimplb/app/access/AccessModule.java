@@ -78,7 +78,8 @@ public final class AccessModule implements FeatureModule {
                 () -> Logouts.open(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("logouts")),
                 balancer.metrics(),
                 bans::countFailedLogin,
-                applyAgain));
+                applyAgain,
+                AuthContext.SERVICE_TIMEOUT));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
         balancer.add(

@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring;
 
 import io.scrimplb.app.monitoring.alert.AlertSources;
 import io.scrimplb.app.monitoring.alert.Alerts;
+import io.scrimplb.app.monitoring.alert.WebhookClient;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -10,8 +11,10 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * classes are not loaded. Thread-safe.
  */
 public final class AlertFeature implements Feature {
+    private static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
+
     private final Supplier<AlertConfig> config;
 
     private final Runnable startAlerts;
@@ -32,6 +37,20 @@ public final class AlertFeature implements Feature {
     /** See {@link Alerts} for a description of the parameters. */
     public AlertFeature(
             AlertSources sources, Peers peers, SavedStates files, Function<String, Worker> workers, Clock clock) {
+        this(sources, peers, files, workers, clock, WEBHOOK_TIMEOUT, call -> {
+            var unused = Worker.runOnce("webhook", call);
+        });
+    }
+
+    /** See {@link WebhookClient} for the last two parameters. */
+    public AlertFeature(
+            AlertSources sources,
+            Peers peers,
+            SavedStates files,
+            Function<String, Worker> workers,
+            Clock clock,
+            Duration timeout,
+            Executor calls) {
         this.config = sources.config();
 
         this.startAlerts = () -> {
@@ -41,7 +60,8 @@ public final class AlertFeature implements Feature {
                         "a restart would forget the open alerts, and you would not be notified when they are"
                                 + " resolved");
             }
-            Alerts created = new Alerts(sources, peers, file, workers.apply("alerts"), clock);
+            var client = new WebhookClient(timeout, calls);
+            Alerts created = new Alerts(sources, peers, file, workers.apply("alerts"), clock, client);
             created.start();
             alerts = Optional.of(created);
         };

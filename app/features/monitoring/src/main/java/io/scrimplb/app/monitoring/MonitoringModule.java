@@ -155,14 +155,15 @@ public final class MonitoringModule implements FeatureModule {
                 proxy.traffic(),
                 () -> EndpointProblems.reasons(proxy),
                 cluster::seedStatus,
-                requestLogs.sampler());
+                requestLogs.sampler(),
+                System::nanoTime);
         var monitor = new FleetMonitor(
                 report::status,
                 status::activity,
                 routing::isSettled,
                 events,
                 history,
-                new SavedHistory(balancer.files(), history, events, balancer.isReplacing()),
+                new SavedHistory(balancer.files(), history, events, balancer.isReplacing(), Worker.named("history-remainder")),
                 () -> config.shared().closed(clock.instant()),
                 Worker.named("monitor"));
         Supplier<AlertConfig> alertConfig =
@@ -216,7 +217,7 @@ public final class MonitoringModule implements FeatureModule {
                 meters, () -> balancer.routing().registry().members(), balancer.conditions()::hostLoad));
         LoadBalancerMetrics.registerMemory(metrics, proxy.memory());
         metrics.addGauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
-        LoadBalancerMetrics.registerCertificates(metrics, balancer.certificates()::status);
+        LoadBalancerMetrics.registerCertificates(metrics, balancer.certificates()::status, Clock.systemUTC());
         LoadBalancerMetrics.registerMaintenance(
                 metrics, () -> balancer.config().shared().closed(Instant.now()));
         metrics.addGauge(LEASES, () -> balancer.routing().registry().leases().size());

@@ -22,6 +22,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.net.InetSocketAddress;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
@@ -64,7 +65,7 @@ public final class MonitoringMetricSamples implements MetricSamples {
         LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         CertificateStatus certificate = new CertificateStatus(
                 "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);
-        LoadBalancerMetrics.registerCertificates(metrics, () -> List.of(certificate));
+        LoadBalancerMetrics.registerCertificates(metrics, () -> List.of(certificate), Clock.systemUTC());
         LoadBalancerMetrics.registerMaintenance(metrics, () -> List.of("blog"));
         MemberStatus member = new MemberStatus(
                 "1",

@@ -8,14 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Runs the operator's program: {@code PROGRAM NAME A|AAAA TTL [ADDRESS...]}. */
-public record CommandStore(Path program) implements RecordStore {
-    private static final Duration LONGEST = Duration.ofSeconds(30);
+public record CommandStore(Path program, Duration timeout) implements RecordStore {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    public CommandStore(Path program) {
+        this(program, TIMEOUT);
+    }
 
     @Override
     public void replace(RecordSet wanted) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of(program.toString(), wanted.name(), wanted.type(), Long.toString(wanted.ttlSeconds())));
         wanted.addresses().forEach(address -> command.add(address.getHostAddress()));
-        Program.run(command, LONGEST);
+        Program.run(command, timeout);
     }
 }

@@ -35,7 +35,7 @@ public final class JsonApi {
         }
     }
 
-    private final BoundedHttpClient http = BoundedHttpClient.remote();
+    private final BoundedHttpClient http;
     private final URI base;
     private final String token;
 
@@ -44,7 +44,8 @@ public final class JsonApi {
      *
      * @param token the bearer token, or an empty string to send none
      */
-    public JsonApi(URI base, String token) {
+    public JsonApi(URI base, String token, BoundedHttpClient http) {
+        this.http = http;
         this.base = base;
         this.token = token;
     }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.platform.dnsprovider;
 
+import io.scrimplb.io.BoundedHttpClient;
+import java.util.function.Supplier;
+
 /** A DNS provider that can store both the load balancers' address records and ACME challenge records. */
 public interface ProviderStore extends RecordStore, TxtStore {
     /**
@@ -8,10 +11,15 @@ public interface ProviderStore extends RecordStore, TxtStore {
      * @param target any provider other than a command
      */
     static ProviderStore open(DnsProvider target) {
+        return open(target, BoundedHttpClient::remote);
+    }
+
+    /** @param http creates the client for a provider that has an HTTP API */
+    static ProviderStore open(DnsProvider target, Supplier<BoundedHttpClient> http) {
         if (!(target instanceof DnsProvider.Api account)) {
             return new Rfc2136Store((DnsProvider.Rfc2136) target);
         }
-        JsonApi api = new JsonApi(account.url(), account.token());
+        JsonApi api = new JsonApi(account.url(), account.token(), http.get());
         return switch (account.provider()) {
             case CLOUDFLARE -> new CloudflareStore(api);
             case DIGITALOCEAN -> new DigitalOceanStore(api);

@@ -5,6 +5,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /**
  * A worker with a real thread whose time limits decide nothing: a {@linkplain #afterTimeout timeout} never expires, and
@@ -12,9 +13,16 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PatientWorker implements Worker {
     private final Worker real;
+    private final LongSupplier clock;
 
     public PatientWorker(String name) {
-        real = Worker.named(name);
+        this(name, System::nanoTime);
+    }
+
+    /** @param clock tells the time to code that asks this worker for it */
+    public PatientWorker(String name, LongSupplier clock) {
+        this.real = Worker.named(name);
+        this.clock = clock;
     }
 
     @Override
@@ -24,7 +32,7 @@ public final class PatientWorker implements Worker {
 
     @Override
     public long nanoTime() {
-        return real.nanoTime();
+        return clock.getAsLong();
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,9 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
         }
     }
 
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Duration connectTimeout;
     private final Optional<Admission> admission;
     private final Optional<Path> state;
     private final DirectoryServers.Provider directories;
@@ -56,6 +60,16 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
      */
     public LocalApplications(
             Optional<Admission> admission, Optional<Path> state, DirectoryServers.Provider directories) {
+        this(admission, state, directories, CONNECT_TIMEOUT);
+    }
+
+    /** @param connectTimeout how long a connection to a port waits for the application's Unix socket */
+    LocalApplications(
+            Optional<Admission> admission,
+            Optional<Path> state,
+            DirectoryServers.Provider directories,
+            Duration connectTimeout) {
+        this.connectTimeout = connectTimeout;
         this.admission = admission;
         this.state = state;
         this.directories = directories;
@@ -91,7 +105,7 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
             return Map.of();
         }
         if (running == null) {
-            running = new ServedTargets(admission, directories.open(state), name -> held.contains(name));
+            running = new ServedTargets(admission, directories.open(state), name -> held.contains(name), connectTimeout);
             served = running;
         }
         return running.serve(targets);

@@ -35,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * serves all ports, and never waits for the disk. Thread-safe.
  */
 final class PortServer {
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-
     /**
      * The socket send buffer size, which limits the kernel memory that a slow download can occupy. Linux doubles this
      * value, giving enough for 400 Mbit/s at 10 ms latency.
@@ -46,11 +44,13 @@ final class PortServer {
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final Loop loop = loops.loops().get(0);
     private final Gate gate;
+    private final Duration connectTimeout;
 
     /** Serves HTTP for directories. Created on the event loop when first needed. */
     private @Nullable ResponderListener http;
 
-    PortServer(LocalApplications.Admission admission, LocalEndpoint.Finder endpoints) {
+    PortServer(LocalApplications.Admission admission, LocalEndpoint.Finder endpoints, Duration connectTimeout) {
+        this.connectTimeout = connectTimeout;
         gate = new Gate(admission, Gate.MAX_CONNECTIONS);
         loops.dialer().addLocalEndpoints(endpoints);
     }
@@ -126,7 +126,7 @@ final class PortServer {
         var unused = loops.dialer()
                 .connect(
                         loop,
-                        new Dial(address, CONNECT_TIMEOUT, null, endpoint),
+                        new Dial(address, connectTimeout, null, endpoint),
                         connected,
                         cause -> LingeringClose.reset(connection));
     }

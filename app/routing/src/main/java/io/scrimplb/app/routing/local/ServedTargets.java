@@ -90,10 +90,13 @@ final class ServedTargets implements LocalEndpoint.Finder {
     private volatile Map<Integer, String> currentLabels = Map.of();
 
     ServedTargets(
-            Optional<LocalApplications.Admission> admission, DirectoryServers directories, Predicate<String> isHeld) {
+            Optional<LocalApplications.Admission> admission,
+            DirectoryServers directories,
+            Predicate<String> isHeld,
+            Duration connectTimeout) {
         this.isHeld = isHeld;
         this.directories = directories;
-        this.portServer = admission.isPresent() ? new PortServer(admission.get(), this) : null;
+        this.portServer = admission.isPresent() ? new PortServer(admission.get(), this, connectTimeout) : null;
     }
 
     /**

@@ -22,15 +22,23 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Lists bans, and lets operators ban and unban. Thread-safe. */
-public record BanResources(Bans bans) {
+/**
+ * Lists bans, and lets operators ban and unban. Thread-safe.
+ *
+ * @param timeout how long a request waits for its change
+ */
+public record BanResources(Bans bans, Duration timeout) {
     /** Maximum number of addresses per request. */
     public static final int MAX_ADDRESSES = 4_000;
 
     /** Maximum number of networks per response. */
     private static final int MAX_PAGE = 1_000;
 
-    private static final int WAIT_SECONDS = 15;
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    public BanResources(Bans bans) {
+        this(bans, TIMEOUT);
+    }
 
     /**
      * One page of the ban list.
@@ -102,7 +110,7 @@ public record BanResources(Bans bans) {
             Bans.Changed changed = (banning
                             ? bans.ban(networks, body.length().map(BanResources::length), who)
                             : bans.unban(networks, who))
-                    .get(WAIT_SECONDS, TimeUnit.SECONDS);
+                    .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
             return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
         } catch (RequestRefusedException e) {
             return e.reply();
@@ -117,7 +125,7 @@ public record BanResources(Bans bans) {
             }
             throw new IOException(e);
         } catch (TimeoutException e) {
-            return Reply.text(504, "timed out after " + WAIT_SECONDS + " s; retry the request");
+            return Reply.text(504, "timed out after " + timeout.toSeconds() + " s; retry the request");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Reply.text(504, "this load balancer is shutting down; retry on another load balancer");

@@ -5,6 +5,7 @@ import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -20,6 +21,7 @@ import java.util.function.Supplier;
  *     block
  * @param bindAgain schedules an update of the proxy's spec, for example after the address of an auth service has
  *     changed; may be called from any thread
+ * @param serviceTimeout the time limit for one request to an auth service or an identity provider
  */
 public record AuthContext(
         Function<String, Worker> workers,
@@ -27,4 +29,8 @@ public record AuthContext(
         Supplier<Logouts> openLogouts,
         Metrics metrics,
         Consumer<InetAddress> failedLogin,
-        Runnable bindAgain) {}
+        Runnable bindAgain,
+        Duration serviceTimeout) {
+    /** The usual {@code serviceTimeout}. It leaves an auth service enough time to refresh a token at its provider. */
+    public static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(10);
+}

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.config.settings.PasswordHashes;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;
@@ -108,7 +109,8 @@ public final class AuthFilters implements AutoCloseable {
 
     private PasswordChecks checks() {
         if (passwords == null) {
-            passwords = new PasswordChecks(context, System::nanoTime, PasswordHashes::matches);
+            Worker worker = context.workers().apply("passwords");
+            passwords = new PasswordChecks(context, worker, worker::nanoTime, PasswordHashes::matches);
         }
         return passwords;
     }

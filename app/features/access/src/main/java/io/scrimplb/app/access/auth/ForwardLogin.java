@@ -36,12 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ForwardLogin implements Login {
 
-    /**
-     * Timeout for a request to the auth service. It leaves the service enough time to refresh a token at its identity
-     * provider.
-     */
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     /** Maximum size of the service's response body. For comparison, the sign-in page of oauth2-proxy is 9 KB. */
     private static final int MAX_BODY_BYTES = 64 * 1024;
 
@@ -71,6 +65,7 @@ final class ForwardLogin implements Login {
     private final String upstream;
     private final String target;
     private final int maxInFlight;
+    private final Duration timeout;
     private final @Nullable LoginAddresses addresses;
 
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -83,6 +78,7 @@ final class ForwardLogin implements Login {
 
     ForwardLogin(LoginConfig config, LoginConfig.Forward service, AuthContext context, int maxInFlight) {
         this.maxInFlight = maxInFlight;
+        this.timeout = context.serviceTimeout();
         this.config = config;
         this.service = service;
         URI url = URI.create(service.url().toASCIIString());
@@ -114,7 +110,7 @@ final class ForwardLogin implements Login {
                 target,
                 ForwardRequest.of(request).headers(service.url().getRawAuthority()),
                 addresses == null,
-                TIMEOUT,
+                timeout,
                 MAX_BODY_BYTES);
         long client = ClientAddresses.clientKey(request.client());
         int own = ofClient.merge(client, 1, Integer::sum);

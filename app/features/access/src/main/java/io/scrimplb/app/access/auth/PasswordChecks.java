@@ -133,9 +133,9 @@ public final class PasswordChecks implements AutoCloseable {
     private long creditedNanos;
 
     /** @param matches tests whether a password matches a hash */
-    PasswordChecks(AuthContext context, LongSupplier nanoTime, BiPredicate<byte[], String> matches) {
+    PasswordChecks(AuthContext context, Worker worker, LongSupplier nanoTime, BiPredicate<byte[], String> matches) {
         this.context = context;
-        this.worker = context.workers().apply("passwords");
+        this.worker = worker;
         this.nanoTime = nanoTime;
         this.matches = matches;
         this.creditedNanos = nanoTime.getAsLong();

@@ -27,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +40,7 @@ class SharedRateLimitsTest {
     private static final InetAddress CLIENT = IpLiteral.parse("203.0.113.7").orElseThrow();
 
     /** It decides which clients share a place in the tables, so it is the same in each run. */
-    private final ClusterSecret secret = ClusterSecret.parse("only for tests: 7f3k9q2m8x", true);
+    private static ClusterSecret secret;
 
     private final ManualWorker time = new ManualWorker();
     private final SimulatedNetwork network = new SimulatedNetwork();
@@ -76,7 +77,10 @@ class SharedRateLimitsTest {
     private boolean byHeader;
     private Runnable eachStep = () -> {};
 
-    SharedRateLimitsTest() throws SecretException {}
+    @BeforeAll
+    static void stretchPassphrase() throws SecretException {
+        secret = ClusterSecret.parse("only for tests: 7f3k9q2m8x", true);
+    }
 
     private long now() {
         return origin + time.nanoTime();

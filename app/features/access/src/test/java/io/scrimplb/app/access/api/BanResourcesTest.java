@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.api;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -25,6 +26,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -52,7 +54,7 @@ class BanResourcesTest {
     /** In memory, because a busy disk can take longer than an operator waits. */
     private final FileSystem disk = Jimfs.newFileSystem(Configuration.unix());
 
-    private final Worker worker = Worker.named("bans");
+    private final Worker worker = new PatientWorker("bans");
     private SavedStates files;
     private List<Resource> resources;
 
@@ -64,13 +66,13 @@ class BanResourcesTest {
                 .config()
                 .loadBalancer();
         Peers peers = new Peers();
-        files = new SavedStates(new StateDirectory(disk.getPath("/state")), Worker::named);
+        files = new SavedStates(new StateDirectory(disk.getPath("/state")), PatientWorker::new);
         Roster roster = new Roster(peers, files, worker, new TestClock());
         Bans bans = new Bans((banned, bytes) -> {}, () -> config, peers, roster, files, worker);
         roster.open();
         bans.open(new FeatureContext());
         new SimulatedNetwork().join("a", peers);
-        resources = new BanResources(bans).resources();
+        resources = new BanResources(bans, PATIENCE).resources();
     }
 
     @AfterEach

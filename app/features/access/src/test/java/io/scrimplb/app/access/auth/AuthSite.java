@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 
@@ -15,6 +16,7 @@ import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
@@ -23,6 +25,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -37,8 +40,9 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
@@ -89,12 +93,13 @@ final class AuthSite implements AutoCloseable {
     private final FeatureContext features = new FeatureContext();
     private final Worker control = Worker.named("test-control");
     private final AuthFeature auth = new AuthFeature(() -> new AuthContext(
-            Worker::named,
+            name -> new PatientWorker(name, () -> 0),
             List::of,
             this::openLogouts,
             metrics,
             failedLogins::add,
-            () -> control.execute(this::apply)));
+            () -> control.execute(this::apply),
+            NEVER));
 
     /** A request that a server got. */
     record Seen(String method, String target, Headers headers, String body) {
@@ -166,7 +171,7 @@ final class AuthSite implements AutoCloseable {
                 new RegistryPolicy.Forwarding(
                         InetAddress.getLoopbackAddress(),
                         LimitSpec.defaults(),
-                        TimeoutSpec.defaults(),
+                        TestTimeouts.SPEC,
                         config.trustedProxies().stream().map(Object::toString).toList(),
                         config.identityProxies().stream().map(Object::toString).toList(),
                         config.logins(),
@@ -204,6 +209,11 @@ final class AuthSite implements AutoCloseable {
         return URI.create(server.url()).getPort();
     }
 
+    /** Returns a spec for a further proxy, whose timeouts never expire. */
+    static ProxySpec spec(List<ListenerSpec> listeners, List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
+        return new ProxySpec(1, listeners, routes, upstreams, LimitSpec.defaults(), TestTimeouts.SPEC, List.of());
+    }
+
     /** Applies the registry's spec, with any free port for its listener and with all endpoints on loopback. */
     private synchronized AuthSite apply() {
         ProxySpec spec = cluster.registry.spec();
@@ -230,7 +240,7 @@ final class AuthSite implements AutoCloseable {
                         .toList(),
                 spec.tls(),
                 spec.limits(),
-                spec.timeouts(),
+                TestTimeouts.SPEC,
                 spec.trustedProxies(),
                 spec.identity())));
         return this;
@@ -293,7 +303,7 @@ final class AuthSite implements AutoCloseable {
 
     private Logouts openLogouts() {
         Peers peers = new Peers();
-        Worker worker = Worker.named("logouts");
+        Worker worker = new PatientWorker("logouts");
         var files = new SavedStates(new StateDirectory(directory), name -> worker);
         var roster = new Roster(peers, files, worker, Clock.systemUTC());
         return Logouts.open(peers, roster, files, worker);

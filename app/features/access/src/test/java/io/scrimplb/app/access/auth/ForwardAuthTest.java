@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,7 +21,6 @@ import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
-import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.LocalHttp;
@@ -215,7 +215,7 @@ final class ForwardAuthTest {
     void aClientMaySpeakHttp2() throws Exception {
         InetAddress here = InetAddress.getLoopbackAddress();
         try (ProxyEngine front = ProxyEngine.create(ProxyOptions.defaults())) {
-            var unused = front.apply(ProxySpec.of(
+            var unused = front.apply(AuthSite.spec(
                     List.of(new HttpListenerSpec("front", new InetSocketAddress(here, 0))),
                     List.of(new RouteSpec("front", "*", "/", "site")),
                     List.of(new UpstreamSpec(
@@ -252,9 +252,10 @@ final class ForwardAuthTest {
             try (var forFour = new ForwardLogin(
                     config,
                     service,
-                    new AuthContext(Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}),
+                    new AuthContext(
+                            Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}, NEVER),
                     4)) {
-                var unused = proxy.apply(ProxySpec.of(
+                var unused = proxy.apply(AuthSite.spec(
                         List.of(new HttpListenerSpec(
                                 "web", new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
                         List.of(new RouteSpec("web", "*", "/", "app")),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
@@ -34,7 +35,8 @@ final class PasswordChecksTest {
     private String hashPrefix = "";
 
     private final PasswordChecks checks = new PasswordChecks(
-            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}),
+            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}, NEVER),
+            worker,
             this::now,
             (password, hash) -> {
                 busyNanos += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(hash.substring(this.hashPrefix.length())));

@@ -45,18 +45,23 @@ import org.shredzone.acme4j.util.CSRBuilder;
 final class AcmeClient {
     /** Timeout for connecting and, separately, for receiving the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    /** Timeout for an entire request and response. */
-    private static final Duration LONGEST = TIMEOUT.multipliedBy(2);
 
     /** The only profile with which Let's Encrypt issues certificates for IP addresses. */
     private static final String ADDRESS_PROFILE = "shortlived";
 
     private final AcmeSettings settings;
+    private final Duration timeout;
     private volatile String email;
     private @Nullable Session session;
 
     AcmeClient(AcmeSettings settings) {
+        this(settings, TIMEOUT);
+    }
+
+    /** @param timeout see {@link #TIMEOUT}; an entire request and response may take twice as long */
+    AcmeClient(AcmeSettings settings, Duration timeout) {
         this.settings = settings;
+        this.timeout = timeout;
         this.email = settings.email();
     }
 
@@ -197,7 +202,7 @@ final class AcmeClient {
         Session known = session;
         if (known == null) {
             known = new Session(settings.directory(), new Provider(trust(settings.authorityRoots())));
-            known.networkSettings().setTimeout(TIMEOUT);
+            known.networkSettings().setTimeout(timeout);
             known.networkSettings().setProxySelector(ProxySelector.getDefault());
             session = known;
         }
@@ -233,7 +238,7 @@ final class AcmeClient {
                     .connectTimeout(network.getTimeout())
                     .proxy(network.getProxySelector())
                     .sslContext(trust == null ? BoundedHttpClient.defaultTrust() : trust);
-            return new Acme4jHttpClient(builder.build(), LONGEST);
+            return new Acme4jHttpClient(builder.build(), network.getTimeout().multipliedBy(2));
         }
     }
 

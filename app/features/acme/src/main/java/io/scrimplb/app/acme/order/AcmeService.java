@@ -56,10 +56,10 @@ public final class AcmeService implements Feature {
     private final EarlyRenewals renewals;
     private final PreflightCheck check = new PreflightCheck();
 
-    private final AcmeWorkers workers = new AcmeWorkers(Worker::named);
+    private final AcmeWorkers workers;
     private final Problems problems = new Problems();
 
-    private final CertificateWait wait = new CertificateWait(System::nanoTime);
+    private final CertificateWait wait;
 
     private Instant prunedAt = Instant.EPOCH;
 
@@ -74,6 +74,19 @@ public final class AcmeService implements Feature {
             Peers peers,
             Roster roster,
             Clock clock) {
+        this(settings, registry, meters, peers, roster, clock, new AcmeWorkers(Worker::named));
+    }
+
+    AcmeService(
+            AcmeSettings settings,
+            CertificateRegistry registry,
+            Metrics meters,
+            Peers peers,
+            Roster roster,
+            Clock clock,
+            AcmeWorkers workers) {
+        this.workers = workers;
+        this.wait = new CertificateWait(workers.events()::nanoTime);
         this.settings = settings;
         this.peers = peers;
 

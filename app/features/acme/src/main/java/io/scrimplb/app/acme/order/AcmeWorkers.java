@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import java.time.Duration;
 import java.time.Instant;
@@ -8,7 +9,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -35,12 +35,18 @@ final class AcmeWorkers {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
     private final Function<String, Worker> factory;
+    private final Duration callTimeout;
     private final Worker events;
     private final Set<Worker> blocking = ConcurrentHashMap.newKeySet();
 
     /** @param factory creates named workers, like {@link Worker#named} */
     AcmeWorkers(Function<String, Worker> factory) {
+        this(factory, CALL_TIMEOUT);
+    }
+
+    AcmeWorkers(Function<String, Worker> factory, Duration callTimeout) {
         this.factory = factory;
+        this.callTimeout = callTimeout;
         this.events = factory.apply("acme");
     }
 
@@ -68,7 +74,7 @@ final class AcmeWorkers {
      */
     <T> T call(Callable<T> task) throws InterruptedException {
         try {
-            return events.submit(task).get(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return TimeLimit.await(events.submit(task), callTimeout);
         } catch (TimeoutException e) {
             throw new IllegalStateException("the ACME event thread is stuck", e);
         } catch (ExecutionException e) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +28,7 @@ class Acme4jHttpClientTest {
     @Test
     void anInterruptEndsTheRequestAndStaysSet() throws Exception {
         try (SilentAuthority authority = new SilentAuthority()) {
-            HttpClient client = new Acme4jHttpClient(HttpClient.newHttpClient(), Duration.ofMinutes(1));
+            HttpClient client = new Acme4jHttpClient(HttpClient.newHttpClient(), NEVER);
 
             Thread.currentThread().interrupt();
 

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -17,6 +18,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.testing.TestClock;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -36,6 +38,7 @@ class AcmeServiceTest {
     private static final Member OTHER = loadBalancer("other");
 
     private final Peers peers = new Peers();
+    private final ManualWorker events = new ManualWorker();
     private AcmeService service;
 
     @BeforeEach
@@ -52,9 +55,15 @@ class AcmeServiceTest {
                 Optional.empty(),
                 Optional.empty(),
                 directory);
-        Clock clock = Clock.systemUTC();
+        Clock clock = new TestClock();
         service = new AcmeService(
-                settings, new CertificateRegistry(clock), new Metrics(), peers, Rosters.of(peers), clock);
+                settings,
+                new CertificateRegistry(clock),
+                new Metrics(),
+                peers,
+                Rosters.of(peers),
+                clock,
+                new AcmeWorkers(name -> events));
         service.open(new FeatureContext());
         service.start();
     }
@@ -65,14 +74,14 @@ class AcmeServiceTest {
     }
 
     @Test
-    void theOnlyLoadBalancerIsReadyAtOnce() throws Exception {
+    void theOnlyLoadBalancerIsReadyAtOnce() {
         view(SELF);
 
         assertThat(service.notReady()).isEmpty();
     }
 
     @Test
-    void itWaitsForOneThatIsTakenForGoneBeforeItHasAnswered() throws Exception {
+    void itWaitsForOneThatIsTakenForGoneBeforeItHasAnswered() {
         view(OTHER, SELF);
         view(SELF);
 
@@ -80,7 +89,7 @@ class AcmeServiceTest {
     }
 
     @Test
-    void aProcessThatReplacesAnotherDoesNotWaitForOneThatIsGone() throws Exception {
+    void aProcessThatReplacesAnotherDoesNotWaitForOneThatIsGone() {
         service.markReplacing();
         view(OTHER, SELF);
         view(SELF);
@@ -89,7 +98,7 @@ class AcmeServiceTest {
     }
 
     @Test
-    void itWaitsForOneThatAppearsBeforeAnybodyHasAsked() throws Exception {
+    void itWaitsForOneThatAppearsBeforeAnybodyHasAsked() {
         view(SELF);
         view(OTHER, SELF);
 
@@ -114,10 +123,9 @@ class AcmeServiceTest {
                 .containsExactly(good);
     }
 
-    private void view(Member... members) throws InterruptedException {
+    private void view(Member... members) {
         peers.viewChanged(new ClusterView(SELF, List.of(members), Set.of()));
-        // It is refused, but only after the event thread has handled the view.
-        service.renew("nobody.test");
+        events.runDue();
     }
 
     private static Member loadBalancer(String id) {

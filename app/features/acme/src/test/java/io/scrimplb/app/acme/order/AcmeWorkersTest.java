@@ -1,9 +1,10 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class AcmeWorkersTest {
     @Test
     void theResultOfAStoppedOrderIsHandledBeforeTheEnd() throws Exception {
-        AcmeWorkers workers = new AcmeWorkers(Worker::named);
+        AcmeWorkers workers = new AcmeWorkers(PatientWorker::new, PATIENCE);
         List<String> done = new CopyOnWriteArrayList<>();
         CountDownLatch begun = new CountDownLatch(1);
         AcmeWorkers.BlockingTask order = workers.start(Instant.EPOCH, task -> {
@@ -34,7 +35,7 @@ class AcmeWorkersTest {
 
     @Test
     void aCallAfterTheEndFailsInsteadOfWaiting() {
-        AcmeWorkers workers = new AcmeWorkers(Worker::named);
+        AcmeWorkers workers = new AcmeWorkers(PatientWorker::new, PATIENCE);
         workers.close(() -> {}, () -> {});
 
         assertThatThrownBy(() -> workers.call(() -> "done")).isInstanceOf(InterruptedException.class);

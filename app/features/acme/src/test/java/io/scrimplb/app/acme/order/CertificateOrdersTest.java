@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,7 +46,7 @@ class CertificateOrdersTest {
             orderThreads.add(worker.submit(Thread::currentThread).join());
         }
         return worker;
-    });
+    }, PATIENCE);
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private AcmeState state;
     private SimulatedNetwork network;
@@ -151,7 +153,7 @@ class CertificateOrdersTest {
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         return new CertificateOrders(
                 new OrderContext(
-                        settings, new AcmeClient(settings), new PreflightCheck(), state, sharing, publisher, workers),
+                        settings, new AcmeClient(settings, NEVER), new PreflightCheck(NEVER), state, sharing, publisher, workers),
                 state,
                 sharing,
                 publisher,

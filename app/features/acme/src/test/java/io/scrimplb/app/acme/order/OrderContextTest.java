@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
@@ -8,12 +9,12 @@ import io.scrimplb.app.platform.certificates.SealedBox;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.testing.TestClock;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +26,7 @@ class OrderContextTest {
     @TempDir
     Path directory;
 
-    private final AcmeWorkers workers = new AcmeWorkers(Worker::named);
+    private final AcmeWorkers workers = new AcmeWorkers(PatientWorker::new, PATIENCE);
 
     @AfterEach
     void end() {
@@ -36,7 +37,7 @@ class OrderContextTest {
     void addressesOfAllLoadBalancersAreKnownToOrders() throws Exception {
         InetAddress own = InetAddress.getByName("203.0.113.7");
         InetAddress others = InetAddress.getByName("203.0.113.8");
-        AcmeState state = new AcmeState(new StateDirectory(directory), Clock.systemUTC());
+        AcmeState state = new AcmeState(new StateDirectory(directory), new TestClock());
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), () -> Set.of(own), () -> {});
@@ -73,7 +74,7 @@ class OrderContextTest {
                 new PreflightCheck(),
                 state,
                 sharing,
-                new CertificatePublisher(new CertificateRegistry(Clock.systemUTC()), state, settings),
+                new CertificatePublisher(new CertificateRegistry(new TestClock()), state, settings),
                 workers);
     }
 }

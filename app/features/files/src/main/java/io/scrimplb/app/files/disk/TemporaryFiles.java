@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -67,18 +68,16 @@ public final class TemporaryFiles {
     private final ResourceTotal bytes = new ResourceTotal();
     private final ResourceTotal files = new ResourceTotal();
     private final AtomicLong memoryBytes = new AtomicLong();
-    private final DiskQueue queue = new DiskQueue("temporary");
+    private final DiskQueue queue;
 
     /**
      * @param preferred the directory to use if it is writable. The system's temporary directory is often small or
      *     memory-backed
+     * @param maxBytes limits the size of all files together, even if the disk has room for more
+     * @param timeout how long a request waits for one operation on the disk
      */
-    public TemporaryFiles(Optional<Path> preferred) {
-        this(preferred, Long.MAX_VALUE);
-    }
-
-    /** @param maxBytes limits the size of all files together, even if the disk has room for more */
-    public TemporaryFiles(Optional<Path> preferred, long maxBytes) {
+    public TemporaryFiles(Optional<Path> preferred, long maxBytes, Duration timeout) {
+        this.queue = new DiskQueue("temporary", timeout);
         this.preferred = preferred;
         this.maxBytes = maxBytes;
     }

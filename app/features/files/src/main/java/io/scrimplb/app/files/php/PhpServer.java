@@ -58,7 +58,6 @@ public final class PhpServer {
 
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
 
-    private static final int CONNECT_MILLIS = 3_000;
 
     private static final int MAX_LINE_CHARS = 1_000;
 
@@ -189,12 +188,12 @@ public final class PhpServer {
         call.onClose(ticket::cancel);
     }
 
-    private static Bootstrap bootstrap(LoopCall call, ChannelFactory<Channel> channel) {
+    private Bootstrap bootstrap(LoopCall call, ChannelFactory<Channel> channel) {
         return new Bootstrap()
                 .group(call.eventLoop())
                 .channelFactory(channel)
                 .disableResolver()
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, workers.connectMillis())
                 .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
@@ -234,7 +233,7 @@ public final class PhpServer {
     }
 
     /** Tries the addresses in order, and reports the successful attempt or else the last. */
-    private static void connectToAny(LoopCall call, List<InetSocketAddress> hosts, Consumer<ChannelFuture> result) {
+    private void connectToAny(LoopCall call, List<InetSocketAddress> hosts, Consumer<ChannelFuture> result) {
         ChannelFuture attempt = bootstrap(call, call.socketApi()::client).connect(hosts.get(0));
         var unused = attempt.addListener(done -> {
             if (done.isSuccess() || hosts.size() == 1 || call.isClosed()) {
@@ -301,7 +300,7 @@ public final class PhpServer {
                     int port = hosts.get(0).getPort();
                     InetAddress host = Prober.choose(
                             hosts.stream().map(InetSocketAddress::getAddress).toList(), port);
-                    trial.connect(new InetSocketAddress(host, port), CONNECT_MILLIS);
+                    trial.connect(new InetSocketAddress(host, port), workers.connectMillis());
                 }
             }
             reached();

@@ -6,6 +6,7 @@ import io.scrimplb.app.files.disk.ResourceTotal;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,28 @@ public final class PhpWorkers {
 
     /** The requests whose scripts wait for their clients, because no more output can be stored. Normally empty. */
     private final Set<Request> blocked = ConcurrentHashMap.newKeySet();
+
+    private final Duration connectTimeout;
+    private final BiConsumer<LoopCall, Runnable> probeTimer;
+
+    /** @param connectTimeout the time limit for connecting to a pool */
+    public PhpWorkers(Duration connectTimeout) {
+        this(connectTimeout, PhpWorkers::runAfterProbeTime);
+    }
+
+    /** @param probeTimer runs a task on the request's event loop once a worker has had time to become free */
+    PhpWorkers(Duration connectTimeout, BiConsumer<LoopCall, Runnable> probeTimer) {
+        this.connectTimeout = connectTimeout;
+        this.probeTimer = probeTimer;
+    }
+
+    private static void runAfterProbeTime(LoopCall call, Runnable task) {
+        Future<?> unused = call.eventLoop().schedule(task, PROBE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    int connectMillis() {
+        return Math.toIntExact(connectTimeout.toMillis());
+    }
 
     /** Adds a request that has just connected to its pool. It must be {@linkplain Request#close closed}. */
     Request add(PhpServer site, SocketAddress pool, LoopCall call, Runnable retryStorage) {
@@ -126,8 +150,7 @@ public final class PhpWorkers {
         private void probe(Channel empty) {
             empty.config().setAutoRead(true);
             var unused = ((DuplexChannel) empty).shutdownOutput();
-            Future<?> unusedTimer =
-                    call.eventLoop().schedule(() -> probeEnded(empty), PROBE_MILLIS, TimeUnit.MILLISECONDS);
+            probeTimer.accept(call, () -> probeEnded(empty));
         }
 
         private void probeEnded(Channel empty) {

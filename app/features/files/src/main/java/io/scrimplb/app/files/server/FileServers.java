@@ -9,6 +9,7 @@ import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -25,19 +26,32 @@ import org.slf4j.LoggerFactory;
 public final class FileServers implements DirectoryServers {
     private static final Logger log = LoggerFactory.getLogger(FileServers.class);
 
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Duration diskTimeout;
     private final TemporaryFiles temporary;
-    private final PhpWorkers workers = new PhpWorkers();
+    private final PhpWorkers workers;
     private final FileCache cache = new FileCache();
     private final ResponseLimits limits = new ResponseLimits();
 
     /** @param state the directory for temporary files; empty to use the system's temporary directory */
     public FileServers(Optional<Path> state) {
-        this.temporary = new TemporaryFiles(state);
+        this(state, DiskQueue.TIMEOUT, CONNECT_TIMEOUT);
+    }
+
+    /**
+     * @param diskTimeout how long a request waits for one operation on a disk
+     * @param connectTimeout the time limit for connecting to php-fpm
+     */
+    public FileServers(Optional<Path> state, Duration diskTimeout, Duration connectTimeout) {
+        this.diskTimeout = diskTimeout;
+        this.temporary = new TemporaryFiles(state, Long.MAX_VALUE, diskTimeout);
+        this.workers = new PhpWorkers(connectTimeout);
     }
 
     @Override
     public DirectoryServer create(String application, LocalTarget.Directory directory, BooleanSupplier held) {
-        DiskQueue disk = new DiskQueue(application);
+        DiskQueue disk = new DiskQueue(application, diskTimeout);
         Optional<PhpServer> php = directory
                 .php()
                 .map(address ->

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.disk;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.files.disk.TemporaryFiles.Purpose;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TemporaryFilesTest {
     @Test
     void optionalFilesLeaveRoomForRequiredFiles(@TempDir Path directory) throws IOException {
-        TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory));
+        TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory), Long.MAX_VALUE, NEVER);
         LoopCall call = new StubCall("192.0.2.1").call();
         List<TemporaryFile> open = new ArrayList<>();
         try {

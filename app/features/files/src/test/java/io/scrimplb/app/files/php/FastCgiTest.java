@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.php;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -313,7 +314,7 @@ final class FastCgiTest {
         client.begin("GET /");
         try (ScriptRun run = new ScriptRun(php)) {
             client.close();
-            run.socket.setSoTimeout(30_000);
+            run.socket.setSoTimeout(PATIENCE_MILLIS);
 
             assertThat(run.socket.getInputStream().read()).isEqualTo(-1);
         }

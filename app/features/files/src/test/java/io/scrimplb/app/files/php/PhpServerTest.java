@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.php;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
@@ -22,18 +24,21 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.Part;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -56,21 +61,22 @@ final class PhpServerTest {
     private final ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults());
     private final List<RawHttp> clients = new ArrayList<>();
     private final AtomicInteger started = new AtomicInteger();
+    private PhpWorkers pool = new PhpWorkers(NEVER);
     private ServerSocket php;
     private TemporaryFiles temporary;
     private int port;
 
     private void start(long quotaBytes, FilterSpec... filters) throws IOException {
         php = new ServerSocket(0, 500, InetAddress.getLoopbackAddress());
-        temporary = new TemporaryFiles(Optional.of(directory), quotaBytes);
+        temporary = new TemporaryFiles(Optional.of(directory), quotaBytes, NEVER);
         PhpServer server = new PhpServer(
                 "site",
                 php.getLocalSocketAddress(),
                 AllowedDirs.ANY,
                 () -> false,
-                new DiskQueue("site"),
+                new DiskQueue("site", NEVER),
                 temporary,
-                new PhpWorkers());
+                pool);
         Responder responder = given -> {
             LoopCall call = (LoopCall) given;
             String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
@@ -85,7 +91,7 @@ final class PhpServerTest {
                         List.of(new RouteSpec("web", "*", "/", "site")),
                         List.of(UpstreamSpec.local("site", filters).with(responder)),
                         LimitSpec.defaults(),
-                        TimeoutSpec.defaults(),
+                        TestTimeouts.SPEC,
                         List.of("127.0.0.1"))))
                 .isEmpty();
         port = proxy.boundListeners().get("web").getPort();
@@ -450,17 +456,26 @@ final class PhpServerTest {
 
     @Test
     void onlyTheLargestHolderLosesItsResponsesToAWaitingClient() throws Exception {
-        start(8 * MIB);
-        startWorkers(2);
-        RawHttp largest = download("192.0.2.1", PIECES);
-        await().until(() -> temporary.usedBytes() > 5 * MIB);
-        RawHttp smaller = download("192.0.2.2", PIECES);
-        await().until(() -> started.get() == 2);
+        try (CapturedLog log = new CapturedLog()) {
+            // Once responses have ended, the worker that they occupied may take any time to become free.
+            pool = new PhpWorkers(NEVER, (call, endProbe) -> {
+                if (call.request().client().getHostAddress().equals("192.0.2.3")
+                        && log.lines("all workers are busy").isEmpty()) {
+                    var unused = call.eventLoop().schedule(endProbe, 100, TimeUnit.MILLISECONDS);
+                }
+            });
+            start(8 * MIB);
+            startWorkers(2);
+            RawHttp largest = download("192.0.2.1", PIECES);
+            await().until(() -> temporary.usedBytes() > 5 * MIB);
+            RawHttp smaller = download("192.0.2.2", PIECES);
+            await().until(() -> started.get() == 2);
 
-        assertThat(download("192.0.2.3", 1).reply().body()).isEqualTo(piece(0));
-
-        readLargeResponse(smaller);
-        assertThatThrownBy(() -> readLargeResponse(largest)).isInstanceOfAny(IOException.class, AssertionError.class);
+            assertThat(download("192.0.2.3", 1).reply().body()).isEqualTo(piece(0));
+            readLargeResponse(smaller);
+            assertThatThrownBy(() -> readLargeResponse(largest))
+                    .isInstanceOfAny(EOFException.class, SocketException.class, AssertionError.class);
+        }
     }
 
     @Test

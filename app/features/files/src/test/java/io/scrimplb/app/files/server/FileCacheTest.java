@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.files.disk.TemporaryFiles;
@@ -114,7 +115,7 @@ final class FileCacheTest {
         return new Site(
                 settings,
                 new DiskQueue("site"),
-                new TemporaryFiles(Optional.empty()),
+                new TemporaryFiles(Optional.empty(), Long.MAX_VALUE, NEVER),
                 new ApplicationProblem("site", () -> false),
                 Optional.empty(),
                 new ResponseLimits(),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.files.disk.TemporaryFiles;
@@ -19,7 +20,7 @@ class NameQueueTest {
     void aLongListStaysInMemoryOnlyIfTheDiskIsFull(boolean full, @TempDir Path directory) throws IOException {
         List<String> names =
                 IntStream.range(0, 10_000).mapToObj(i -> "résumé " + i).toList();
-        TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory), full ? 100_000 : Long.MAX_VALUE);
+        TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory), full ? 100_000 : Long.MAX_VALUE, NEVER);
 
         NameQueue queue = new NameQueue(names, temporary, new StubCall("192.0.2.1").call());
 

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.local;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.NEVER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
@@ -60,7 +60,7 @@ final class LocalApplicationsTest {
     private volatile LocalApplications.Admission admission = (from, to) -> true;
 
     private final LocalApplications local = new LocalApplications(
-            Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), new FilesModule());
+            Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), TestSite::servers, NEVER);
 
     @AfterEach
     void close() {

@@ -1,8 +1,9 @@
 package io.scrimplb.app.routing.local;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.files.server.FileServers;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
@@ -29,7 +30,7 @@ public final class TestSite implements AutoCloseable {
 
     public TestSite(Path directory) throws IOException {
         root = Files.createDirectories(directory.resolve("site"));
-        local = new LocalApplications(Optional.of((from, to) -> true), Optional.of(directory), new FilesModule());
+        local = new LocalApplications(Optional.of((from, to) -> true), Optional.of(directory), TestSite::servers);
         for (String name : List.of(
                 "../outside.txt",
                 "../site-private/key",
@@ -63,6 +64,11 @@ public final class TestSite implements AutoCloseable {
         link("a.txt.gz", "../outside.txt");
         link("a.txt.br", "config.php");
         link("sub/index.html", "../../outside.txt");
+    }
+
+    /** Opens file servers whose timeouts never expire. */
+    static DirectoryServers servers(Optional<Path> state) {
+        return new FileServers(state, NEVER, NEVER);
     }
 
     public Path root() {

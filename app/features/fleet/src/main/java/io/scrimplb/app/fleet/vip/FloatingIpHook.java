@@ -25,6 +25,7 @@ final class FloatingIpHook {
     }
 
     private final Path program;
+    private final Duration timeout;
     private final List<VirtualIpConfig.Address> addresses;
     private final Executor thread;
     private final Consumer<Optional<IOException>> taken;
@@ -40,10 +41,12 @@ final class FloatingIpHook {
      */
     FloatingIpHook(
             Path program,
+            Duration timeout,
             List<VirtualIpConfig.Address> addresses,
             Executor thread,
             Consumer<Optional<IOException>> taken) {
         this.program = program;
+        this.timeout = timeout;
         this.addresses = addresses;
         this.thread = thread;
         this.taken = taken;
@@ -83,7 +86,7 @@ final class FloatingIpHook {
         addresses.forEach(address -> command.add(address.ip().getHostAddress()));
         Optional<IOException> failure = Optional.empty();
         try {
-            Program.run(command, Duration.ofNanos(VipElection.LONGEST_HOOK_NANOS));
+            Program.run(command, timeout);
         } catch (IOException e) {
             failure = Optional.of(e);
         } finally {

@@ -135,7 +135,12 @@ public final class VirtualIp implements Feature {
                 .map(any -> new KernelAddresses(config.addresses(), device))
                 .orElse(null);
         this.hook = config.hook()
-                .map(program -> new FloatingIpHook(program, config.addresses(), hookWorker, this::hookEnded))
+                .map(program -> new FloatingIpHook(
+                        program,
+                        Duration.ofNanos(VipElection.LONGEST_HOOK_NANOS),
+                        config.addresses(),
+                        hookWorker,
+                        this::hookEnded))
                 .orElse(null);
         // The probe uses ARP to ask whether another host already has the address. Skip it if a hook program is
         // configured: hooks are used in cloud networks, where the probe would report every address as taken.

@@ -1,16 +1,19 @@
 package io.scrimplb.app.fleet.dns;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.dnsprovider.CommandStore;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.platform.dnsprovider.ProviderStore;
 import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
@@ -54,10 +57,15 @@ class RecordUpdaterTest {
             Function<URI, DnsProvider> target, Map<String, String> reads, String written, String... wanted)
             throws IOException {
         try (LocalHttp api = new LocalHttp(exchange -> answer(exchange, reads, written))) {
-            RecordUpdater updater = new RecordUpdater(update(target.apply(URI.create(api.url()))), TTL);
+            DnsProvider provider = target.apply(URI.create(api.url()));
+            RecordUpdater updater = new RecordUpdater(update(provider), TTL, open(provider));
             updater.reconcile(addresses(wanted), 0);
             return updater;
         }
+    }
+
+    private static ProviderStore open(DnsProvider target) {
+        return ProviderStore.open(target, () -> BoundedHttpClient.direct(NEVER));
     }
 
     private void answer(HttpExchange exchange, Map<String, String> reads, String written) throws IOException {
@@ -152,7 +160,7 @@ class RecordUpdaterTest {
     /** Adds and removes the value "new", which is absent, and then the value "old", which is there beside another one. */
     private void changeTxt(Function<URI, DnsProvider> target, Map<String, String> reads) throws IOException {
         try (LocalHttp api = new LocalHttp(exchange -> answer(exchange, reads, DONE))) {
-            TxtStore store = ProviderStore.open(target.apply(URI.create(api.url())));
+            TxtStore store = open(target.apply(URI.create(api.url())));
             for (String value : List.of("new", "old")) {
                 TxtRecord record = new TxtRecord("example.com", "_acme-challenge.example.com", value);
                 store.add(record);
@@ -278,7 +286,8 @@ class RecordUpdaterTest {
                 directory.resolve("set"),
                 "#!/bin/sh\necho \"$@\" >> " + calls + "\n[ $2 = A ] || { echo no; exit 3; }\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
-        RecordUpdater updater = new RecordUpdater(update(new DnsProvider.Command(program)), TTL);
+        RecordUpdater updater =
+                new RecordUpdater(update(new DnsProvider.Command(program)), TTL, new CommandStore(program, NEVER));
 
         updater.reconcile(addresses("192.0.2.2", "192.0.2.1"), 0);
 

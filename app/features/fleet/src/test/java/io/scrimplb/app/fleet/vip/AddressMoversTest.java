@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.vip;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchIOException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -28,7 +29,7 @@ class AddressMoversTest {
         assertThat(program.toFile().setExecutable(true)).isTrue();
         List<Runnable> waiting = new ArrayList<>();
         List<Optional<IOException>> results = new ArrayList<>();
-        FloatingIpHook hook = new FloatingIpHook(program, LOOPBACK, waiting::add, results::add);
+        FloatingIpHook hook = new FloatingIpHook(program, NEVER, LOOPBACK, waiting::add, results::add);
 
         hook.call(false);
         assertThat(hook.isTaking()).isFalse();

@@ -31,6 +31,7 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -117,7 +118,9 @@ public final class ContainerWatcher implements AutoCloseable {
     private final Map<String, String> environment;
     private final boolean tunnels;
     private final TraefikConfirmation confirmation;
-    private final EngineClient engine = new EngineClient();
+    private final EngineClient engine;
+    private final InstantSource clock;
+    private final Duration firstResultWait;
     private final Worker worker = Worker.named("containers");
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile Map<String, List<String>> byApplication = Map.of();
@@ -165,6 +168,20 @@ public final class ContainerWatcher implements AutoCloseable {
     /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
     public ContainerWatcher(
             DockerConfig config, Map<String, String> environment, boolean tunnels, TraefikConfirmation confirmation) {
+        this(config, environment, tunnels, confirmation, new EngineClient(), InstantSource.system(), FIRST_RESULT);
+    }
+
+    ContainerWatcher(
+            DockerConfig config,
+            Map<String, String> environment,
+            boolean tunnels,
+            TraefikConfirmation confirmation,
+            EngineClient engine,
+            InstantSource clock,
+            Duration firstResultWait) {
+        this.engine = engine;
+        this.clock = clock;
+        this.firstResultWait = firstResultWait;
         this.config = config;
         this.environment = environment;
         this.tunnels = tunnels;
@@ -183,7 +200,7 @@ public final class ContainerWatcher implements AutoCloseable {
             connect();
         });
         try {
-            var unused = settled.await(FIRST_RESULT.toMillis(), TimeUnit.MILLISECONDS);
+            var unused = settled.await(firstResultWait.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -387,7 +404,7 @@ public final class ContainerWatcher implements AutoCloseable {
         tickPlanned = false;
         boolean pending = true;
         try {
-            Instant now = Instant.now();
+            Instant now = clock.instant();
             toInspect.addAll(undescribed.keySet());
             toInspect.addAll(table.withUnknownImages());
             inspectAndPublish();
@@ -449,7 +466,7 @@ public final class ContainerWatcher implements AutoCloseable {
         if (!listed && !firstScanDone) {
             // Results are normally published only after all containers have been inspected. Limit that wait, so that
             // one slow inspection cannot hold up all applications.
-            worker.after(FIRST_RESULT, () -> {
+            worker.after(firstResultWait, () -> {
                 firstScanDone = true;
                 update();
             });
@@ -476,7 +493,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 staleInspections.add(id);
             }
         } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
-            table.signalled(id, Container.signal(signal.orElse("")), Instant.now());
+            table.signalled(id, Container.signal(signal.orElse("")), clock.instant());
         }
         toInspect.add(id);
         update();
@@ -498,7 +515,7 @@ public final class ContainerWatcher implements AutoCloseable {
         if (!firstScanDone && outage.isEmpty()) {
             return;
         }
-        ContainerTable.Result result = firstScanDone ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
+        ContainerTable.Result result = firstScanDone ? table.result(clock.instant(), listed) : ContainerTable.Result.NONE;
         List<Problem> problems = new ArrayList<>(outage.stream().toList());
         undescribed.forEach((id, why) ->
                 problems.add(HostingProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
@@ -570,9 +587,9 @@ public final class ContainerWatcher implements AutoCloseable {
         if (failure != null) {
             undescribed.put(id, reason(failure));
         } else if (description.isEmpty()) {
-            table.remove(id, Instant.now());
+            table.remove(id, clock.instant());
         } else if (current) {
-            table.put(description.get().container(), description.get().image(), Instant.now());
+            table.put(description.get().container(), description.get().image(), clock.instant());
             table.setOwnNetwork(networks().ownNetwork(table.containers()).map(Container.Network::name));
         }
         update();

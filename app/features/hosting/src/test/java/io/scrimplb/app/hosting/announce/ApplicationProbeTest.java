@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.announce;
 
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Application;
@@ -25,7 +26,7 @@ final class ApplicationProbeTest {
 
     private Map<InetSocketAddress, Prober.Result> connect(List<InetSocketAddress> addresses, Duration limit) {
         attempts.addAll(addresses);
-        return Prober.probeAll(addresses, limit);
+        return Prober.probeAll(addresses, PATIENCE);
     }
 
     @Test

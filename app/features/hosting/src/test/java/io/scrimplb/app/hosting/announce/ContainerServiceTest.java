@@ -4,16 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
-import io.scrimplb.app.hosting.containers.TraefikConfirmation;
-import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,21 +19,7 @@ class ContainerServiceTest {
     @Test
     void onlyTheReplicasOfTheNewestImageAreStarted() throws Exception {
         try (ScriptedEngine engine = new ScriptedEngine(directory);
-                ContainerWatcher watcher = new ContainerWatcher(
-                        new DockerConfig(
-                                true,
-                                Optional.of(UnixDomainSocketAddress.of(engine.socket())),
-                                Set.of(),
-                                false,
-                                Optional.empty(),
-                                Map.of(),
-                                false,
-                                true,
-                                Map.of(),
-                                Optional.empty()),
-                        Map.of(),
-                        true,
-                        new TraefikConfirmation())) {
+                ContainerWatcher watcher = engine.watcher()) {
             engine.listen();
             for (String name : List.of("a-old", "b-new", "c-new")) {
                 engine.run(

@@ -1,6 +1,8 @@
 package io.scrimplb.app.hosting.containers;
 
 import static io.scrimplb.app.hosting.containers.ScriptedEngine.container;
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +13,7 @@ import io.scrimplb.app.hosting.containers.engine.EngineClient;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -19,11 +22,11 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -55,11 +58,7 @@ final class ContainerWatcherTest {
     void prepare() throws IOException {
         port = RefusingAddress.portForLater();
         engine = new ScriptedEngine(directory);
-        watcher = new ContainerWatcher(
-                ScriptedEngine.reading(),
-                Map.of("DOCKER_HOST", "unix://" + engine.socket()),
-                true,
-                new TraefikConfirmation());
+        watcher = engine.watcher();
         listen("127.0.0.1");
     }
 
@@ -77,6 +76,18 @@ final class ContainerWatcherTest {
         listeners.add(listener);
         listener.setReuseAddress(true);
         listener.bind(new InetSocketAddress(host, port));
+        var unused = Worker.runOnce("container", () -> accept(listener));
+    }
+
+    /** Keeps each connection until the watcher closes it. Otherwise, its probes would fill the backlog. */
+    private static void accept(ServerSocket listener) {
+        while (!listener.isClosed()) {
+            try (Socket probe = listener.accept()) {
+                probe.getInputStream().readAllBytes();
+            } catch (IOException e) {
+                // The probe was reset, or the test has ended.
+            }
+        }
     }
 
     private ObjectNode web(String name) {
@@ -332,16 +343,13 @@ final class ContainerWatcherTest {
 
     @Test
     void aPublishedPortWhoseForwarderOnlyClosesIsNotOpen() throws Exception {
-        var answer = watcher.engine().probe(new InetSocketAddress("127.0.0.1", port), true);
-        listeners.get(0).accept().close();
+        try (EngineClient client = new EngineClient(NEVER, NEVER, NEVER);
+                ServerSocket forwarder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var answer = client.probe((InetSocketAddress) forwarder.getLocalSocketAddress(), true);
+            forwarder.accept().close();
 
-        // On a busy machine, the forwarder may be too late.
-        for (int i = 0; i < 100 && answer.get() != EngineClient.Answer.REFUSED; i++) {
-            answer = watcher.engine().probe(new InetSocketAddress("127.0.0.1", port), true);
-            listeners.get(0).accept().close();
+            assertThat(answer).succeedsWithin(PATIENCE).isEqualTo(EngineClient.Answer.REFUSED);
         }
-
-        assertThat(answer.get()).isEqualTo(EngineClient.Answer.REFUSED);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.containers;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -7,6 +8,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.containers.engine.EngineClient;
+import io.scrimplb.testing.TestClock;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -84,6 +87,18 @@ public final class ScriptedEngine implements AutoCloseable {
                 true,
                 Map.of(),
                 Optional.empty());
+    }
+
+    /** Creates a watcher of this engine. Its clock stands still, and its timeouts never expire. */
+    public ContainerWatcher watcher() {
+        return new ContainerWatcher(
+                reading(),
+                Map.of("DOCKER_HOST", "unix://" + socket),
+                true,
+                new TraefikConfirmation(),
+                new EngineClient(NEVER, NEVER, EngineClient.FORWARDER),
+                new TestClock(),
+                NEVER);
     }
 
     public Path socket() {

@@ -146,10 +146,14 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     /** Flushes queued lines for up to 2 s and closes the file. Later records are dropped. Idempotent. */
     @Override
     public void close() {
+        close(CLOSE_WAIT);
+    }
+
+    void close(Duration limit) {
         closed = true;
         wake();
         try {
-            thread.join(CLOSE_WAIT.toMillis());
+            thread.join(limit.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -16,7 +16,6 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -105,7 +104,7 @@ public final class Alerts implements AutoCloseable {
     private final Worker worker;
     private final Clock clock;
     private final Problems problems = new Problems();
-    private @Nullable BoundedHttpClient client;
+    private final WebhookClient client;
 
     private final IncidentTable table = new IncidentTable();
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
@@ -114,7 +113,9 @@ public final class Alerts implements AutoCloseable {
     private @Nullable List<Saved> saved;
 
     /** @param file preserves the open incidents across restarts */
-    public Alerts(AlertSources sources, Peers peers, SavedState file, Worker worker, Clock clock) {
+    public Alerts(
+            AlertSources sources, Peers peers, SavedState file, Worker worker, Clock clock, WebhookClient client) {
+        this.client = client;
         this.sources = sources;
         this.peers = peers;
         this.file = file;
@@ -142,12 +143,12 @@ public final class Alerts implements AutoCloseable {
     }
 
     private void evaluate(PeerView view) {
-        long start = System.nanoTime();
+        long start = worker.nanoTime();
         Status status = sources.status().get().orElse(null);
         if (status == null) {
             return;
         }
-        detectionNanos = System.nanoTime() - start;
+        detectionNanos = worker.nanoTime() - start;
         Map<String, ProblemReport> reports = sources.peers().get();
         AlertConfig settings = sources.config().get();
         Instant now = clock.instant().truncatedTo(ChronoUnit.MILLIS);
@@ -254,7 +255,7 @@ public final class Alerts implements AutoCloseable {
                 queue = new WebhookQueue(
                         webhook,
                         self,
-                        this::client,
+                        client,
                         settings.after().dividedBy(EVALUATIONS),
                         worker,
                         this::delivered,
@@ -265,14 +266,6 @@ public final class Alerts implements AutoCloseable {
         }
         queues.values().forEach(WebhookQueue::drop);
         queues = next;
-    }
-
-    /** Returns the HTTP client, which is created lazily because most processes never send an alert. */
-    private synchronized BoundedHttpClient client() {
-        if (client == null) {
-            client = BoundedHttpClient.remote(WebhookRequests.TIMEOUT, WebhookRequests.TIMEOUT.multipliedBy(2));
-        }
-        return client;
     }
 
     private void delivered(AlertMessage message) {

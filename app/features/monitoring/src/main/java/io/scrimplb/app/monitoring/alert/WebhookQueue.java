@@ -7,7 +7,6 @@ import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
-import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IoErrorText;
 import java.time.Clock;
 import java.time.Duration;
@@ -16,7 +15,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +36,7 @@ final class WebhookQueue {
     private static final Duration LONGEST_RETRY_AFTER = Duration.ofMinutes(5);
 
     private final Webhook webhook;
-    private final Supplier<BoundedHttpClient> client;
+    private final WebhookClient client;
     private final Backoff backoff;
     private final Worker worker;
     private final Consumer<AlertMessage> delivered;
@@ -66,7 +64,7 @@ final class WebhookQueue {
     WebhookQueue(
             Webhook webhook,
             String sender,
-            Supplier<BoundedHttpClient> client,
+            WebhookClient client,
             Duration firstPause,
             Worker worker,
             Consumer<AlertMessage> delivered,
@@ -110,9 +108,7 @@ final class WebhookQueue {
             return;
         }
 
-        var unused = Worker.callOnce(
-                        "webhook",
-                        () -> client.get().send(WebhookRequests.of(webhook, next, sender), WebhookResponse::limitBytes))
+        var unused = client.send(webhook, next, sender)
                 .whenCompleteAsync(
                         (response, error) -> {
                             if (response == null) {

@@ -13,8 +13,6 @@ import java.util.Optional;
 
 /** Builds the HTTP requests for the supported webhook formats. Stateless. */
 final class WebhookRequests {
-    static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private record Body(
             String id,
             String kind,
@@ -31,10 +29,13 @@ final class WebhookRequests {
 
     private WebhookRequests() {}
 
-    /** @param sender name of this load balancer */
-    static HttpRequest of(Webhook webhook, AlertMessage message, String sender) {
+    /**
+     * @param sender name of this load balancer
+     * @param timeout how long to wait for the head of the response
+     */
+    static HttpRequest of(Webhook webhook, AlertMessage message, String sender, Duration timeout) {
         HttpRequest.Builder request =
-                HttpRequest.newBuilder(webhook.url()).timeout(TIMEOUT).header("User-Agent", "scrimp-lb");
+                HttpRequest.newBuilder(webhook.url()).timeout(timeout).header("User-Agent", "scrimp-lb");
         webhook.token().ifPresent(token -> request.header("Authorization", "Bearer " + token));
         return switch (webhook.format()) {
             case JSON -> json(request, message, sender);

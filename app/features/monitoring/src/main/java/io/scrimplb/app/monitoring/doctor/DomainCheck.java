@@ -13,6 +13,7 @@ import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -39,7 +40,7 @@ final class DomainCheck {
      * The time limit for all DNS lookups together. Without it, an unresponsive name server would hold up each lookup
      * for the system resolver's timeout of 10 s.
      */
-    private static final int SECONDS = 5;
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
     /** Maximum number of domains listed in one message. */
     private static final int MAX_LISTED = 5;
     /**
@@ -51,7 +52,7 @@ final class DomainCheck {
     private DomainCheck() {}
 
     /** @param own addresses at which clients may reach the load balancers */
-    static List<Problem> run(Collection<String> domains, Set<InetAddress> own, HostLookup lookup)
+    static List<Problem> run(Collection<String> domains, Set<InetAddress> own, HostLookup lookup, Duration timeout)
             throws InterruptedException {
         if (domains.isEmpty()) {
             return List.of(DoctorFinding.NO_DOMAINS.of());
@@ -74,7 +75,7 @@ final class DomainCheck {
                     }
                 });
             }
-            complete = left.await(SECONDS, TimeUnit.SECONDS);
+            complete = left.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } finally {
             waiting.clear();
         }

@@ -34,7 +34,7 @@ final class EndpointCheck {
      */
     private static final int MAX_ENDPOINTS = 4 * Prober.PARALLEL;
     /** The connect timeout, which allows for one retransmission after 1 s. */
-    private static final Duration CONNECT = Duration.ofMillis(1_500);
+    static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
     private EndpointCheck() {}
 
@@ -43,7 +43,7 @@ final class EndpointCheck {
      *
      * @param reported names of the applications that have a known problem; they are not reported again
      */
-    static List<Problem> run(List<ApplicationStatus> applications, Set<String> reported) {
+    static List<Problem> run(List<ApplicationStatus> applications, Set<String> reported, Duration timeout) {
         if (applications.isEmpty()) {
             return List.of(DoctorFinding.NO_APPLICATIONS.of());
         }
@@ -51,7 +51,8 @@ final class EndpointCheck {
                 applications.stream()
                         .filter(application -> !application.isUdp())
                         .toList(),
-                reported);
+                reported,
+                timeout);
         notAsked(applications.stream().filter(ApplicationStatus::isUdp).map(ApplicationStatus::name), reported)
                 .ifPresent(findings::add);
         return findings;
@@ -75,7 +76,7 @@ final class EndpointCheck {
                 : Optional.of(DoctorFinding.UDP_APPLICATIONS_NOT_VERIFIED.of(arg("applications", names)));
     }
 
-    private static List<Problem> connect(List<ApplicationStatus> applications, Set<String> reported) {
+    private static List<Problem> connect(List<ApplicationStatus> applications, Set<String> reported, Duration timeout) {
         Map<InetSocketAddress, String> tried = new LinkedHashMap<>();
         Map<String, Result> results = new LinkedHashMap<>();
         for (ApplicationStatus application : applications) {
@@ -97,7 +98,7 @@ final class EndpointCheck {
                 }
             }
         }
-        Prober.probeAll(tried.keySet(), CONNECT)
+        Prober.probeAll(tried.keySet(), timeout)
                 .forEach((address, result) -> results.put(tried.getOrDefault(address, ""), result));
         List<Problem> findings = new ArrayList<>();
         applications.forEach(application -> evaluate(application, results, reported, findings));
@@ -175,7 +176,7 @@ final class EndpointCheck {
      * @param known its problems. Failed connections among them may date from before the change, so they are tried again
      */
     static List<Problem> runAfterChange(List<ApplicationStatus> application, List<Problem> known) {
-        List<Problem> findings = new ArrayList<>(run(application, Set.of()));
+        List<Problem> findings = new ArrayList<>(run(application, Set.of(), CONNECT_TIMEOUT));
         if (findings.stream().noneMatch(Problem::isError)) {
             known.stream()
                     .filter(problem -> problem.state().equals(Problem.DOWN)

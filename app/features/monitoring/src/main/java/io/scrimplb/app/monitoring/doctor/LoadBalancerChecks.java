@@ -201,7 +201,8 @@ public record LoadBalancerChecks(
 
     private List<Problem> applications() {
         Status now = status.get();
-        return EndpointCheck.run(now.applications(), EndpointCheck.troubled(now.problems()));
+        return EndpointCheck.run(
+                now.applications(), EndpointCheck.troubled(now.problems()), EndpointCheck.CONNECT_TIMEOUT);
     }
 
     private List<Problem> domains(SeedCheck seeds, List<ApplicationStatus> applications)
@@ -224,6 +225,6 @@ public record LoadBalancerChecks(
         } catch (SeedException e) {
             // Continue without the seed addresses. SeedCheck reports this failure.
         }
-        return DomainCheck.run(DomainCheck.domains(applications), own, InetAddress::getAllByName);
+        return DomainCheck.run(DomainCheck.domains(applications), own, InetAddress::getAllByName, DomainCheck.TIMEOUT);
     }
 }

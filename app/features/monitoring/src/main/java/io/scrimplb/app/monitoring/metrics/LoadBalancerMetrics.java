@@ -7,6 +7,7 @@ import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -85,13 +86,12 @@ public final class LoadBalancerMetrics {
      * Registers a gauge for the time until certificates expire. ACME certificates come and go with the applications, so
      * they share a single series, which shows the earliest expiry. Other certificates are labeled by name.
      */
-    public static void registerCertificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
-        metrics.addGauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));
+    public static void registerCertificates(Metrics metrics, Supplier<List<CertificateStatus>> source, Clock clock) {
+        metrics.addGauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get(), clock.instant()));
     }
 
-    private static Map<String, Double> secondsLeft(List<CertificateStatus> certificates) {
+    private static Map<String, Double> secondsLeft(List<CertificateStatus> certificates, Instant now) {
         Map<String, Double> all = new TreeMap<>();
-        Instant now = Instant.now();
         for (CertificateStatus status : certificates) {
             if (status.notAfter() != null) {
                 String label = status.origin() == CertificateSource.FILE

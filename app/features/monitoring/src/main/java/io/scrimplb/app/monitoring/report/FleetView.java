@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -48,7 +49,7 @@ public final class FleetView implements Feature {
     /** How long to wait for responses from other load balancers. The goal is to load a console page within a second. */
     static final Duration LIMIT = Duration.ofMillis(800);
 
-    /** Replaces {@link #LIMIT} when no person is waiting. */
+    /** Replaces a shorter limit when no person is waiting. */
     private static final Duration BACKGROUND_LIMIT = Duration.ofSeconds(3);
 
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -169,7 +170,7 @@ public final class FleetView implements Feature {
                     FleetRequest.QUESTION,
                     alivePeers(),
                     new FleetRequest(FleetPart.PROBLEMS, ""),
-                    BACKGROUND_LIMIT,
+                    Collections.max(List.of(limit, BACKGROUND_LIMIT)),
                     timers);
             Map<String, ProblemReport> reports = new HashMap<>();
             statuses(answers.join()).forEach((id, status) -> reports.put(id, status.problems()));
@@ -188,10 +189,10 @@ public final class FleetView implements Feature {
         CacheEntry cached = cached(part.label() + ' ' + argument);
         synchronized (cached) {
             ObjectNode answer = cached.answer.get();
-            if (answer == null || System.nanoTime() - cached.takenNanos > CACHE_NANOS) {
+            if (answer == null || local.nanoTime() - cached.takenNanos > CACHE_NANOS) {
                 answer = query(part, argument);
                 cached.answer = new WeakReference<>(answer);
-                cached.takenNanos = System.nanoTime();
+                cached.takenNanos = local.nanoTime();
             }
             return answer;
         }

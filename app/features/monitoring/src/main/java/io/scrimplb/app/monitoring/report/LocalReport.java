@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -105,29 +106,37 @@ public final class LocalReport {
     private final Supplier<Map<String, Reason>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
     private final RequestSampler sampler;
+    private final LongSupplier nanoTime;
     private final HostReport host = new HostReport();
 
     /**
      * @param reasons supplies the reasons why endpoints are failing; see {@link EndpointProblems#reasons}
      * @param seeds supplies the status of the seed source, which is empty until the source is open
+     * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public LocalReport(
             Supplier<Status> status,
             TrafficCounters traffic,
             Supplier<Map<String, Reason>> reasons,
             Supplier<Optional<SeedStatus>> seeds,
-            RequestSampler sampler) {
+            RequestSampler sampler,
+            LongSupplier nanoTime) {
         this.status = status;
         this.traffic = traffic;
         this.reasons = reasons;
         this.seeds = seeds;
         this.sampler = sampler;
+        this.nanoTime = nanoTime;
+    }
+
+    long nanoTime() {
+        return nanoTime.getAsLong();
     }
 
     /** Returns a freshly computed status. */
     public Status status() {
         Status now = status.get();
-        last = now.applications().size() > MANY_APPLICATIONS ? new Taken(now, System.nanoTime()) : null;
+        last = now.applications().size() > MANY_APPLICATIONS ? new Taken(now, nanoTime()) : null;
         return now;
     }
 
@@ -137,7 +146,7 @@ public final class LocalReport {
      */
     public Status recentStatus() {
         Taken taken = last;
-        return taken != null && System.nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();
+        return taken != null && nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();
     }
 
     /** @param only name of the only application to report; empty for all */
@@ -148,7 +157,7 @@ public final class LocalReport {
     }
 
     Stream<ApplicationEntry> applications(Status snapshot, Predicate<String> wanted, int maxDomains) {
-        TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
+        TrafficSample sample = new TrafficSample(traffic, nanoTime(), wanted);
         List<ApplicationStatus> shown = snapshot.applications().stream()
                 .filter(application -> wanted.test(application.name()))
                 .toList();
@@ -226,7 +235,7 @@ public final class LocalReport {
     }
 
     private ProcessEntry process(Status now) {
-        TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
+        TrafficSample sample = new TrafficSample(traffic, nanoTime());
         double cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuLoad();
         long memory = ProcessMetrics.residentBytes();
         return new ProcessEntry(

@@ -44,6 +44,7 @@ public final class SavedHistory {
     private final TrafficHistory history;
     private final EventLog events;
     private final boolean replacing;
+    private final Worker writer;
     private final HistoryFile usageFile;
     private final HistoryFile chartFile;
     private final HistoryFile eventFile;
@@ -56,15 +57,17 @@ public final class SavedHistory {
     /**
      * @param replacing whether this process is taking over from a running process, in which case the restart does not
      *     count as downtime
+     * @param writer tells the time, and writes the additional usage after a handover
      */
-    public SavedHistory(SavedStates files, TrafficHistory history, EventLog events, boolean replacing) {
+    public SavedHistory(SavedStates files, TrafficHistory history, EventLog events, boolean replacing, Worker writer) {
+        this.writer = writer;
         this.history = history;
         this.events = events;
         this.replacing = replacing;
         List<SavedState> parts = files.files(
                 List.of("history-usage", "history-charts", "history-events", "history-heartbeat"),
                 "after a restart, the history and the events will be lost");
-        long now = System.nanoTime();
+        long now = writer.nanoTime();
         this.usageFile = new HistoryFile(parts.get(0), history.ledger()::write, PAUSE, now + PAUSE.toNanos());
         this.chartFile = new HistoryFile(parts.get(1), history::write, PAUSE, now + PAUSE.toNanos());
         this.eventFile = new HistoryFile(parts.get(2), events::write, EVENT_PAUSE, now);
@@ -125,7 +128,7 @@ public final class SavedHistory {
 
     private void saveAll() {
         state = State.CLOSED;
-        long now = System.nanoTime();
+        long now = writer.nanoTime();
         Map<String, Usage> served = history.takeServed();
         // If this process recorded nothing, for example because it failed during startup, leave the usage and chart
         // files as they are.
@@ -162,7 +165,6 @@ public final class SavedHistory {
             }
         });
         // Write on another thread, so that a hung disk cannot prevent the process from exiting.
-        Worker writer = Worker.named("history-remainder");
         writer.execute(() -> {
             try {
                 remainders.write(Long.toHexString(ThreadLocalRandom.current().nextLong()) + REMAINDER, text);

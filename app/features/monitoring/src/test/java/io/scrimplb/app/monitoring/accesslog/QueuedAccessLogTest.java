@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -131,12 +132,12 @@ class QueuedAccessLogTest {
     @Test
     void aNewFileIsPrivateAndAnExistingOneKeepsItsPermissions() throws IOException {
         Path file = directory.resolve("access.log");
-        start(AccessLogConfig.Format.JSON, file).close();
+        start(AccessLogConfig.Format.JSON, file).close(PATIENCE);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-r-----");
 
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-r--"));
-        start(AccessLogConfig.Format.JSON, file).close();
+        start(AccessLogConfig.Format.JSON, file).close(PATIENCE);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-rw-r--");
     }
@@ -148,8 +149,8 @@ class QueuedAccessLogTest {
         for (int i = 0; i < 1_000; i++) {
             log.write(Records.full("/" + i, "x"));
         }
-        log.close();
-        log.close();
+        log.close(PATIENCE);
+        log.close(PATIENCE);
         assertThat(Files.readAllLines(file)).hasSize(1_000);
         assertThat(log.dropped()).isZero();
         log.write(Records.full("/late", "x"));
@@ -205,9 +206,7 @@ class QueuedAccessLogTest {
         long dropped = log.dropped();
         assertThat(dropped).isBetween(1L, records / 2L);
         target.gate.countDown();
-        // Closing waits for 2 s at most, too little for a busy machine.
-        await().until(() -> target.text().lines().count() == records - dropped);
-        log.close();
+        log.close(PATIENCE);
         assertThat(target.text().lines()).hasSize((int) (records - dropped));
         assertThat(log.dropped()).isEqualTo(dropped);
     }
@@ -228,7 +227,7 @@ class QueuedAccessLogTest {
         long fit = QueuedAccessLog.MAX_WAITING_BYTES / 100_000;
         assertThat(log.dropped()).isBetween(1_000 - fit - 2, 1_000 - fit + 2);
         target.gate.countDown();
-        log.close();
+        log.close(PATIENCE);
     }
 
     @Test
@@ -253,8 +252,7 @@ class QueuedAccessLogTest {
         for (Thread loop : loops) {
             loop.join();
         }
-        await().until(() -> target.text().lines().count() == threads * perThread);
-        log.close();
+        log.close(PATIENCE);
 
         assertThat(log.dropped()).isZero();
         for (int t = 0; t < threads; t++) {

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.alert;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -138,7 +138,9 @@ class AlertsTest {
                 peers,
                 files,
                 this::worker,
-                clock);
+                clock,
+                NEVER,
+                Runnable::run);
         FeatureContext context = new FeatureContext();
         balancers.add(context);
         alerts.open(context);
@@ -163,13 +165,14 @@ class AlertsTest {
                 .collect(Collectors.toMap(id -> id, id -> ProblemReport.of(status(id), !withoutWebhook.contains(id))));
     }
 
-    /** Only the webhook takes real time. */
+    /** Time stands still while a webhook is called. */
     private void advanceUntil(BooleanSupplier done) {
-        await().pollInSameThread().pollInterval(Duration.ofMillis(2)).until(() -> {
+        Instant end = clock.instant().plus(NEVER);
+        while (!done.getAsBoolean()) {
+            assertThat(clock.instant()).isBefore(end);
             clock.advance(Duration.ofMillis(100));
             workers.forEach(worker -> worker.advance(Duration.ofMillis(100)));
-            return done.getAsBoolean();
-        });
+        }
     }
 
     private void advance(Duration time) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +13,6 @@ import io.scrimplb.app.monitoring.config.AlertConfig.Format;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,7 +47,7 @@ class WebhookQueueTest {
     private final BlockingQueue<String> delivered = new LinkedBlockingQueue<>();
     private final Map<String, Integer> statuses = new ConcurrentHashMap<>();
     private final Worker worker = Worker.named("alerts");
-    private final ExecutorService answers = Executors.newCachedThreadPool();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile String answer = "";
     private volatile String retryAfter = "";
     private volatile boolean endless;
@@ -57,14 +57,14 @@ class WebhookQueueTest {
     @BeforeEach
     void start() throws IOException {
         receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        receiver.setExecutor(answers);
+        receiver.setExecutor(threads);
         receiver.createContext("/", this::answer);
         receiver.start();
         URI url = URI.create("http://127.0.0.1:" + receiver.getAddress().getPort() + "/hooks/T0PSECRET?key=hidden-key");
         queue = new WebhookQueue(
                 new Webhook(url, Format.JSON, Optional.of("hidden-token")),
                 "lb-a",
-                BoundedHttpClient::remote,
+                new WebhookClient(NEVER, threads),
                 Duration.ofMillis(20),
                 worker,
                 message -> delivered.add(message.tracked().subject()),
@@ -75,7 +75,7 @@ class WebhookQueueTest {
     void stop() {
         worker.close();
         receiver.stop(0);
-        answers.shutdownNow();
+        threads.shutdownNow();
     }
 
     private void answer(HttpExchange exchange) throws IOException {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -20,6 +21,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,11 +53,15 @@ class DoctorTest {
                         "disk OK disk-sufficient {}");
     }
 
+    private static Doctor doctorWith(Check check) {
+        return new Doctor(List::of, () -> List.of(check), NEVER);
+    }
+
     @Test
     void manyFindingsOfOneCheckAreCounted() {
-        Doctor doctor = new Doctor(List.of(new Check(
+        Doctor doctor = doctorWith(new Check(
                 "many",
-                () -> Collections.nCopies(50, DoctorFinding.ALL_SEEDS_UNREACHABLE.of(arg("addresses", "seed"))))));
+                () -> Collections.nCopies(50, DoctorFinding.ALL_SEEDS_UNREACHABLE.of(arg("addresses", "seed")))));
 
         assertThat(doctor.run())
                 .hasSize(21)
@@ -69,11 +76,11 @@ class DoctorTest {
     void nobodyTakesAnExamThatFailedForAGoodOne() throws Exception {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch end = new CountDownLatch(1);
-        Doctor doctor = new Doctor(List.of(new Check("broken", () -> {
+        Doctor doctor = doctorWith(new Check("broken", () -> {
             started.countDown();
             end.await();
             return null;
-        })));
+        }));
         CompletableFuture<List<Problem>> first = CompletableFuture.supplyAsync(doctor::run);
         started.await();
         CompletableFuture<List<Problem>> second = new CompletableFuture<>();
@@ -88,8 +95,8 @@ class DoctorTest {
         await().until(() -> waiting.getState() == Thread.State.WAITING);
         end.countDown();
 
-        assertThat(first).failsWithin(PATIENCE);
-        assertThat(second).failsWithin(PATIENCE);
+        assertThat(first).failsWithin(PATIENCE).withThrowableOfType(ExecutionException.class);
+        assertThat(second).failsWithin(PATIENCE).withThrowableOfType(ExecutionException.class);
     }
 
     @Test
@@ -97,18 +104,19 @@ class DoctorTest {
         AtomicInteger runs = new AtomicInteger();
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch end = new CountDownLatch(1);
-        Doctor doctor = new Doctor(List.of(new Check("one", () -> {
+        Doctor doctor = doctorWith(new Check("one", () -> {
             started.countDown();
             end.await();
             return List.of(TestProblems.of("one", "run " + runs.incrementAndGet()));
-        })));
+        }));
         CompletableFuture<List<Problem>> first = CompletableFuture.supplyAsync(doctor::run);
         started.await();
-        Thread second = new Thread(() -> assertThat(doctor.run()).isEqualTo(first.join()));
+        FutureTask<List<Problem>> shared = new FutureTask<>(doctor::run);
+        Thread second = new Thread(shared);
         second.start();
         await().until(() -> second.getState() == Thread.State.WAITING);
         end.countDown();
-        second.join();
+        assertThat(shared.get()).isEqualTo(first.get());
 
         assertThat(first.get()).extracting(Problem::message).containsExactly("run 1");
         assertThat(doctor.run()).extracting(Problem::message).containsExactly("run 2");

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -69,12 +70,14 @@ class DomainCheckTest {
     }
 
     private static List<Problem> check(String own, String... domains) throws Exception {
-        return DomainCheck.run(List.of(domains), Set.of(InetAddress.getByName(own)), name -> {
-            String address = RECORDS.get(name);
-            if (address == null) {
-                throw new UnknownHostException(name);
-            }
-            return new InetAddress[] {InetAddress.getByName(address)};
-        });
+        return DomainCheck.run(List.of(domains), Set.of(InetAddress.getByName(own)), DomainCheckTest::resolve, NEVER);
+    }
+
+    private static InetAddress[] resolve(String name) throws UnknownHostException {
+        String address = RECORDS.get(name);
+        if (address == null) {
+            throw new UnknownHostException(name);
+        }
+        return new InetAddress[] {InetAddress.getByName(address)};
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -32,11 +33,11 @@ class EndpointCheckTest {
             List<ApplicationStatus> applications =
                     List.of(application("blog", alive), application("shop", dead), application("wiki"));
 
-            assertThat(EndpointCheck.run(applications, Set.of()))
+            assertThat(EndpointCheck.run(applications, Set.of(), NEVER))
                     .containsExactly(
                             DoctorFinding.APPLICATIONS_LISTENING.of(arg("count", 1), arg("total", 3)),
                             RoutingProblem.PORT_CLOSED.about("shop", arg("endpoint", dead)));
-            assertThat(EndpointCheck.run(applications, Set.of("shop")))
+            assertThat(EndpointCheck.run(applications, Set.of("shop"), NEVER))
                     .extracting(Problem::severity)
                     .containsExactly(Problem.Severity.OK);
         }
@@ -52,7 +53,7 @@ class EndpointCheckTest {
                     application("vpn", "127.0.0.1:" + refusing.port()).endpoints(),
                     null);
 
-            assertThat(EndpointCheck.run(List.of(vpn), Set.of()))
+            assertThat(EndpointCheck.run(List.of(vpn), Set.of(), NEVER))
                     .extracting(Problem::severity)
                     .containsExactly(Problem.Severity.UNKNOWN);
         }
@@ -74,7 +75,7 @@ class EndpointCheckTest {
                 new InetSocketAddress("100::1:2:3:4", 3000));
         var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
 
-        assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))
+        assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop"), NEVER))
                 .containsExactly(DoctorFinding.APPLICATIONS_LISTENING.of(arg("count", 1), arg("total", 2)));
     }
 

@@ -16,6 +16,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.testing.TestClock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsTest {
     private static final long NOW = System.nanoTime();
+    private final TestClock clock = new TestClock();
     private final Metrics metrics = new Metrics();
     private final FakeTraffic traffic = new FakeTraffic();
 
@@ -221,7 +223,7 @@ class MetricsTest {
 
     @Test
     void certificatesThatExpireFirstHaveSeriesOfTheirOwn() throws IOException {
-        Instant now = Instant.now();
+        Instant now = clock.instant();
         List<CertificateStatus> many = new ArrayList<>();
         many.add(certificate("over.pem", now.minusSeconds(100)));
         many.add(new CertificateStatus(
@@ -235,7 +237,7 @@ class MetricsTest {
         for (int i = 0; i < LoadBalancerMetrics.MAX_CERTIFICATES + 10; i++) {
             many.add(certificate(i + ".pem", now.plusSeconds(1000 + 100L * i)));
         }
-        LoadBalancerMetrics.registerCertificates(metrics, () -> many);
+        LoadBalancerMetrics.registerCertificates(metrics, () -> many, clock);
 
         Map<String, Double> series = scrape();
         assertThat(series.get("scrimp_certificate_expiry_seconds{certificate=\"over.pem\"}"))
@@ -249,13 +251,14 @@ class MetricsTest {
 
     @Test
     void orderedCertificatesShareOneSeriesWithoutAHost() throws IOException {
-        Instant now = Instant.now();
+        Instant now = clock.instant();
         LoadBalancerMetrics.registerCertificates(
                 metrics,
                 () -> List.of(
                         certificate("chain.pem", now.plusSeconds(900)),
                         ordered("shop.example.com", now.plusSeconds(500)),
-                        ordered("www.example.com", now.plusSeconds(300))));
+                        ordered("www.example.com", now.plusSeconds(300))),
+                clock);
 
         Map<String, Double> series = scrape();
 

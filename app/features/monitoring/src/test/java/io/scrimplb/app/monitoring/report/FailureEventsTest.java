@@ -29,7 +29,7 @@ final class FailureEventsTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b");
     private final Map<String, RequestCounters> counters = new HashMap<>();
-    private long nanos = System.nanoTime();
+    private long nanos = MonitoredBalancer.START_NANOS;
 
     @AfterEach
     void close() {
@@ -135,7 +135,7 @@ final class FailureEventsTest {
         ApplicationCounters application = new ApplicationCounters("blog", 1);
         fleet.get("lb-a").traffic.applications.add(application);
         for (int i = 0; i < 100; i++) {
-            application.countError(0, ErrorCause.MAINTENANCE);
+            application.countError(0, ErrorCause.MAINTENANCE, nanos);
         }
         serve("lb-a", 1, 0, 100);
         for (int i = 0; i < 10; i++) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
@@ -20,9 +21,9 @@ final class FleetMonitorTest {
 
     @Test
     void healthyTrafficIsPolledRarelyButAFailureWithinASecond(@TempDir Path directory) {
-        var balancer = new MonitoredBalancer(new SimulatedNetwork(), "lb", Duration.ofSeconds(30));
+        var balancer = new MonitoredBalancer(new SimulatedNetwork(), "lb", NEVER);
         var files = new SavedStates(new StateDirectory(directory), name -> new ManualWorker());
-        var saved = new SavedHistory(files, balancer.history, balancer.events, false);
+        var saved = new SavedHistory(files, balancer.history, balancer.events, false, worker);
         balancer.beforeStatus = () -> polls++;
         new FleetMonitor(
                         balancer::status,

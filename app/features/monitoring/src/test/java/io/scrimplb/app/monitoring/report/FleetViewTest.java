@@ -44,7 +44,7 @@ final class FleetViewTest {
 
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b", "lb-c");
-    private final long now = System.nanoTime();
+    private final long now = MonitoredBalancer.START_NANOS;
 
     private final AtomicInteger messages = new AtomicInteger();
 
@@ -128,12 +128,16 @@ final class FleetViewTest {
         SimulatedNetwork lossy = new SimulatedNetwork();
         lossy.lose(message -> message.to().equals("id-lb-c"));
         MonitoredBalancer.join(lossy, "lb-b", "lb-c");
-        try (FleetView view = new MonitoredBalancer(lossy, "lb-a", FleetView.LIMIT).view) {
+        MonitoredBalancer asking = new MonitoredBalancer(lossy, "lb-a", FleetView.LIMIT);
+        try (FleetView view = asking.view) {
             Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
             // On a busy machine, another one may miss the limit too.
             ObjectNode answer = await().until(
-                            () -> view.read(FleetPart.LOAD_BALANCERS, ""),
+                            () -> {
+                                asking.nanos += Duration.ofSeconds(1).toNanos();
+                                return view.read(FleetPart.LOAD_BALANCERS, "");
+                            },
                             read -> read.path("answered").toString().equals("[\"lb-a\",\"lb-b\"]"));
 
             assertThat(answer.path("unanswered").toString()).isEqualTo("[\"lb-c\"]");
@@ -175,7 +179,7 @@ final class FleetViewTest {
     @Test
     void aFailureIsCountedByItsCause() {
         serve("lb-b", "blog", 1, 10);
-        fleet.get("lb-b").traffic.applications.get(0).countError(0, ErrorCause.CONNECT_FAILED);
+        fleet.get("lb-b").traffic.applications.get(0).countError(0, ErrorCause.CONNECT_FAILED, now);
 
         JsonNode blog = read("lb-a", FleetPart.APPLICATIONS, "blog")
                 .path("applications")
@@ -189,10 +193,12 @@ final class FleetViewTest {
         serve("lb-a", "blog", 1, 10);
         assertThat(messages).hasValue(0);
 
+        ObjectNode first = read("lb-a", FleetPart.LISTENERS, "");
+        int sent = messages.get();
         for (int i = 0; i < 20; i++) {
-            read("lb-a", FleetPart.LISTENERS, "");
+            assertThat(read("lb-a", FleetPart.LISTENERS, "")).isSameAs(first);
         }
-        assertThat(messages).hasValueLessThan(20);
+        assertThat(messages).hasValueLessThan(sent + 20);
     }
 
     @Test

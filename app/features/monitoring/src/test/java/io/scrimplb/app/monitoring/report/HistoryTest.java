@@ -30,7 +30,7 @@ final class HistoryTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b");
     private final Map<String, RequestCounters> counters = new HashMap<>();
-    private long nanos = System.nanoTime();
+    private long nanos = MonitoredBalancer.START_NANOS;
 
     @AfterEach
     void close() {

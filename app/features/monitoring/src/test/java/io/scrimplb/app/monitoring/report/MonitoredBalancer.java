@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.testing.Patience.NEVER;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
@@ -40,6 +42,9 @@ final class MonitoredBalancer {
 
     static final EventQuery ALL_EVENTS = new EventQuery(Instant.EPOCH.minusSeconds(1), Integer.MAX_VALUE, "");
 
+    /** Far enough in the future for the counters to have their whole period behind them. */
+    static final long START_NANOS = System.nanoTime() + NEVER.toNanos();
+
     final FakeTraffic traffic = new FakeTraffic();
     final List<ApplicationStatus> applications = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();
@@ -50,6 +55,9 @@ final class MonitoredBalancer {
     final EventLog events;
     final RequestLogs logs = new RequestLogs(Optional.empty());
     final TestClock clock = new TestClock();
+    /** Its monotonic clock, which only a test moves. */
+    volatile long nanos = START_NANOS;
+
     final TrafficHistory history;
     /** May throw. */
     volatile Runnable beforeStatus = () -> {};
@@ -61,7 +69,7 @@ final class MonitoredBalancer {
     static Map<String, MonitoredBalancer> join(SimulatedNetwork network, String... names) {
         return Stream.of(names)
                 .collect(Collectors.toMap(
-                        name -> name, name -> new MonitoredBalancer(network, name, Duration.ofSeconds(30))));
+                        name -> name, name -> new MonitoredBalancer(network, name, NEVER)));
     }
 
     /** @param limit how long it waits for the others */
@@ -70,7 +78,7 @@ final class MonitoredBalancer {
         events = new EventLog(STEADY);
         history = new TrafficHistory(traffic, clock, new FailureEvents(events, logs.sampler()), 3);
         view = new FleetView(
-                new LocalReport(this::status, traffic, () -> reasons, Optional::empty, logs.sampler()),
+                new LocalReport(this::status, traffic, () -> reasons, Optional::empty, logs.sampler(), () -> nanos),
                 events,
                 history,
                 peers,

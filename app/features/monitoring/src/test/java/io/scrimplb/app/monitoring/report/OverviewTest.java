@@ -92,7 +92,7 @@ final class OverviewTest {
     }
 
     private void sample() {
-        fleet.values().forEach(balancer -> balancer.history.sample(System.nanoTime()));
+        fleet.values().forEach(balancer -> balancer.history.sample(balancer.nanos));
     }
 
     private JsonNode row(String name) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
 import static io.scrimplb.app.monitoring.report.MonitoredBalancer.ALL_EVENTS;
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -40,14 +41,13 @@ final class SavedHistoryTest {
 
     /** A load balancer's process. Its files are written when it samples or ends. */
     private final class Run {
-        private final MonitoredBalancer balancer =
-                new MonitoredBalancer(new SimulatedNetwork(), "lb", Duration.ofSeconds(30));
+        private final MonitoredBalancer balancer = new MonitoredBalancer(new SimulatedNetwork(), "lb", NEVER);
         private final ManualWorker disk = new ManualWorker();
         private final SavedStates files = new SavedStates(new StateDirectory(directory), name -> disk);
         private final SavedHistory saved;
 
         Run(boolean replacing) {
-            saved = new SavedHistory(files, balancer.history, balancer.events, replacing);
+            saved = new SavedHistory(files, balancer.history, balancer.events, replacing, new ManualWorker());
             files.open();
             saved.load();
         }
@@ -58,8 +58,8 @@ final class SavedHistoryTest {
         }
 
         Run sample(Duration sinceStart) {
-            balancer.history.sample(System.nanoTime());
-            saved.saveIfDue(System.nanoTime() + sinceStart.toNanos());
+            balancer.history.sample(balancer.nanos);
+            saved.saveIfDue(sinceStart.toNanos());
             disk.runDue();
             return this;
         }

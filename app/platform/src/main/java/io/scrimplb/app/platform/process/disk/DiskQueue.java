@@ -114,7 +114,11 @@ public final class DiskQueue implements Executor {
 
     /** @param name identifies the queue in the names of its threads */
     public DiskQueue(String name) {
-        this(name, TIMEOUT, MAX_THREADS);
+        this(name, TIMEOUT);
+    }
+
+    public DiskQueue(String name, Duration timeout) {
+        this(name, timeout, MAX_THREADS);
     }
 
     public DiskQueue(String name, Duration timeout, int maxThreads) {

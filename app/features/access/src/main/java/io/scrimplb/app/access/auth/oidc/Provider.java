@@ -69,6 +69,7 @@ public final class Provider implements AutoCloseable {
     private final LoginConfig.Oidc config;
     private final Worker worker;
     private final Clock clock;
+    private final Duration timeout;
     private final AtomicReference<CompletableFuture<Discovery>> discovery =
             new AtomicReference<>(CompletableFuture.failedFuture(new IOException()));
     private final Queue<Long> waiting = new ConcurrentLinkedQueue<>();
@@ -89,11 +90,12 @@ public final class Provider implements AutoCloseable {
     private int failures;
 
     /** Starts polling the provider. This object takes ownership of the worker and closes it. */
-    public Provider(String login, LoginConfig.Oidc config, Worker worker, Clock clock) {
+    public Provider(String login, LoginConfig.Oidc config, Worker worker, Clock clock, Duration timeout) {
         this.login = login;
         this.config = config;
         this.worker = worker;
         this.clock = clock;
+        this.timeout = timeout;
         worker.execute(this::check);
     }
 
@@ -186,7 +188,7 @@ public final class Provider implements AutoCloseable {
 
     private ProviderClient client() throws IOException {
         if (client == null) {
-            client = new ProviderClient(config, clock);
+            client = new ProviderClient(config, clock, timeout);
         }
         return client;
     }

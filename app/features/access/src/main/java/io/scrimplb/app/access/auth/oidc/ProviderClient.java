@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * a code, token or secret. Not thread-safe.
  */
 final class ProviderClient {
-
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-
     @Json.EmptyIfMissing
     @JsonNaming(SnakeCaseStrategy.class)
     private record Tokens(@Nullable String idToken, String accessToken) {}
@@ -40,13 +37,14 @@ final class ProviderClient {
     private final IdTokenValidator validator;
     private final BoundedHttpClient http;
 
-    ProviderClient(LoginConfig.Oidc config, Clock clock) throws IOException {
+    /** @param timeout the time limit for one request, half of which may be spent on connecting */
+    ProviderClient(LoginConfig.Oidc config, Clock clock, Duration timeout) throws IOException {
         this.config = config;
         this.validator = new IdTokenValidator(config.clientId(), clock);
         try {
             this.http = BoundedHttpClient.remote(
-                    CONNECT_TIMEOUT,
-                    BoundedHttpClient.REQUEST_TIMEOUT,
+                    timeout.dividedBy(2),
+                    timeout,
                     config.ca().isEmpty()
                             ? BoundedHttpClient.defaultTrust()
                             : CertificateChains.trusting(

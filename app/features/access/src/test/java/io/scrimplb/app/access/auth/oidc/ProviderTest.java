@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -38,7 +39,7 @@ class ProviderTest {
     private final ManualWorker worker = new ManualWorker();
     private final TestProvider remote = new TestProvider(clock);
     private LoginConfig.Oidc config = config(Optional.of(TestProvider.SECRET));
-    private Provider provider = new Provider("sso", config, worker, clock);
+    private Provider provider = new Provider("sso", config, worker, clock, NEVER);
 
     ProviderTest() throws IOException {}
 
@@ -59,7 +60,7 @@ class ProviderTest {
 
     private void useSecret(Optional<String> secret) {
         config = config(secret);
-        provider = new Provider("sso", config, worker, clock);
+        provider = new Provider("sso", config, worker, clock, NEVER);
     }
 
     private <T> CompletableFuture<T> done(CompletableFuture<T> pending) {

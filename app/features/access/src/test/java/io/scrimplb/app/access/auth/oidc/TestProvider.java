@@ -60,12 +60,6 @@ public final class TestProvider implements AutoCloseable {
 
     public TestProvider(Clock clock) throws IOException {
         this.clock = clock;
-        try {
-            // The first signature of a JVM is slow, and the client's time is limited.
-            sign(Json.text(Json.parse("{}")));
-        } catch (JoseException e) {
-            throw new IOException(e);
-        }
     }
 
     public static PublicJsonWebKey newKey() {

@@ -2,9 +2,11 @@ package io.scrimplb.app.fleet.orchestrator.actuator;
 
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.platform.dnsprovider.JsonApi;
+import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.function.Supplier;
 
 /**
  * Creates and removes machines at a provider. All calls block, subject to a timeout. Exception messages are a single
@@ -28,20 +30,23 @@ public interface Actuator {
      */
     void remove(String name, long term) throws IOException;
 
-    /** @param directory where machines that run as local processes keep their state */
-    static Actuator of(OrchestratorConfig.Provider config, Path directory) {
+    /**
+     * @param directory where machines that run as local processes keep their state
+     * @param http creates the client for a provider that has an HTTP API
+     */
+    static Actuator of(OrchestratorConfig.Provider config, Path directory, Supplier<BoundedHttpClient> http) {
         return switch (config.type()) {
             case COMMAND -> new CommandActuator(config.command().orElseThrow());
-            case WEBHOOK -> new WebhookActuator(new JsonApi(config.url().orElseThrow(), config.token()));
+            case WEBHOOK -> new WebhookActuator(new JsonApi(config.url().orElseThrow(), config.token(), http.get()));
             case PROCESS -> new ProcessActuator(directory);
             case DIGITALOCEAN ->
-                new DigitalOceanActuator(api(config, "https://api.digitalocean.com/v2"), config.server());
-            case HETZNER -> new HetznerActuator(api(config, "https://api.hetzner.cloud/v1"), config.server());
+                new DigitalOceanActuator(api(config, "https://api.digitalocean.com/v2", http.get()), config.server());
+            case HETZNER -> new HetznerActuator(api(config, "https://api.hetzner.cloud/v1", http.get()), config.server());
         };
     }
 
-    private static JsonApi api(OrchestratorConfig.Provider config, String usual) {
-        return new JsonApi(config.url().orElse(URI.create(usual)), config.token());
+    private static JsonApi api(OrchestratorConfig.Provider config, String usual, BoundedHttpClient http) {
+        return new JsonApi(config.url().orElse(URI.create(usual)), config.token(), http);
     }
 
     /** Thrown when the provider did not accept an order, so that no machine was created. */

@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Severity;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -54,13 +55,13 @@ public final class Orchestrator implements AutoCloseable {
      */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
-    private final long startedNanos = System.nanoTime();
+    private final long startedNanos;
     private final OrchestratorTopics topics;
     private final OrchestratorConfig config;
     private final OrchestratorContext context;
     private final OrchestratorDelegate delegate;
     private final String self;
-    private final OrchestratorRoles roles = new OrchestratorRoles(now());
+    private final OrchestratorRoles roles;
 
     /** The file store for the list of machines. Empty if a database is used instead. */
     private final Optional<PrimaryLedgerStore> local;
@@ -71,7 +72,7 @@ public final class Orchestrator implements AutoCloseable {
     private final LoadCollector collector;
     private final Providers providers;
     private final OrchestratorStatus status;
-    private final Worker worker = Worker.named("orchestrator");
+    private final Worker worker;
     private final Worker databaseWorker = Worker.named("orchestrator-database");
     private final Worker queryWorker = Worker.named("orchestrator-prometheus");
     private long beats;
@@ -86,6 +87,16 @@ public final class Orchestrator implements AutoCloseable {
      */
     public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorDelegate delegate)
             throws IOException {
+        this(all, self, context, delegate, Worker.named("orchestrator"));
+    }
+
+    /** @param worker runs the heartbeat and tells the time */
+    Orchestrator(
+            ScrimpConfig all, String self, OrchestratorContext context, OrchestratorDelegate delegate, Worker worker)
+            throws IOException {
+        this.worker = worker;
+        this.startedNanos = worker.nanoTime();
+        this.roles = new OrchestratorRoles(now());
         this.config = all.loadBalancer().section(OrchestratorConfig.class).orElseThrow();
         this.context = context;
         this.delegate = delegate;
@@ -102,7 +113,7 @@ public final class Orchestrator implements AutoCloseable {
                 .flatMap(rule -> rule.query().stream())
                 .distinct()
                 .toList();
-        this.prometheus = config.prometheus().map(server -> new PrometheusQueries(server, queries));
+        this.prometheus = config.prometheus().map(server -> new PrometheusQueries(server, queries, BoundedHttpClient.remote()));
         LedgerStore ledgers = database.isPresent() ? database.get() : local.orElseThrow();
         this.controller =
                 new ScalingController(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);
@@ -122,7 +133,7 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     private long now() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
+        return TimeUnit.NANOSECONDS.toMillis(worker.nanoTime() - startedNanos);
     }
 
     public void start() {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.dnsprovider.JsonApi;
+import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -29,8 +30,8 @@ final class PrometheusQueries {
     private final Map<String, Answer> answers = new ConcurrentHashMap<>();
     private volatile Optional<Problem> problem = Optional.empty();
 
-    PrometheusQueries(URI server, List<String> queries) {
-        this.api = new JsonApi(server, "");
+    PrometheusQueries(URI server, List<String> queries, BoundedHttpClient http) {
+        this.api = new JsonApi(server, "", http);
         this.queries = queries;
     }
 

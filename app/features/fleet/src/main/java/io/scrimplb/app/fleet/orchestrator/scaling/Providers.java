@@ -6,6 +6,7 @@ import io.scrimplb.app.fleet.orchestrator.actuator.Actuator;
 import io.scrimplb.app.fleet.orchestrator.actuator.Actuator.OrderRejectedException;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -40,7 +41,7 @@ record Providers(
                     .findFirst()
                     .orElseThrow();
             OrchestratorConfig.Provider provider = group.actuator().orElseThrow();
-            Actuator actuator = Actuator.of(provider, directory);
+            Actuator actuator = Actuator.of(provider, directory, BoundedHttpClient::remote);
             if (call.adds()) {
                 actuator.add(new MachineOrder(
                         call.machine().name(),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.ProviderType;
 import io.scrimplb.app.fleet.orchestrator.actuator.Actuator.OrderRejectedException;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -65,7 +67,8 @@ class ActuatorTest {
                         Optional.of(URI.create(url)),
                         "key",
                         new OrchestratorConfig.Server("here", "small", "123", List.of("45"), "67")),
-                directory);
+                directory,
+                () -> BoundedHttpClient.direct(NEVER));
     }
 
     private void assertOrdered(String json) throws IOException {

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
@@ -22,12 +23,13 @@ import io.scrimplb.proxy.ProxyOptions;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,20 +37,26 @@ import org.junit.jupiter.api.io.TempDir;
 /** One orchestrator with its threads and its file. */
 class OrchestratorTest {
     /** The workers that the health checks are told, at each heartbeat. */
-    private final BlockingQueue<Set<String>> divisions = new LinkedBlockingQueue<>();
+    private static final int MAX_BEATS = 100;
 
-    private volatile Member self = Simulation.member("lb1");
-    private volatile boolean joined = true;
+    private final ManualWorker worker = new ManualWorker();
+    private final Queue<Set<String>> divisions = new ArrayDeque<>();
+
+    private Member self = Simulation.member("lb1");
+    private boolean joined = true;
 
     @TempDir
     Path directory;
 
-    private void awaitBeat(Predicate<Set<String>> wanted) throws InterruptedException {
-        divisions.clear();
-        Set<String> workers;
-        do {
-            workers = divisions.take();
-        } while (!wanted.test(workers));
+    private void beatUntil(Predicate<Set<String>> wanted) {
+        for (int i = 0; i < MAX_BEATS; i++) {
+            divisions.clear();
+            worker.advance(Duration.ofMillis(OrchestratorRoles.BEAT_MILLIS));
+            if (divisions.stream().anyMatch(wanted)) {
+                return;
+            }
+        }
+        throw new AssertionError("the last beat divided the checks among " + divisions);
     }
 
     @Test
@@ -78,25 +86,25 @@ class OrchestratorTest {
                     (machine, role, claims, ttl) -> Optional.empty());
             OrchestratorDelegate delegate =
                     new OrchestratorDelegate(context, proxy.traffic(), true, () -> false, () -> {});
-            Orchestrator orchestrator = new Orchestrator(config, "lb1", context, delegate);
+            Orchestrator orchestrator = new Orchestrator(config, "lb1", context, delegate, worker);
             try (orchestrator) {
                 orchestrator.start();
-                awaitBeat(workers ->
+                beatUntil(workers ->
                         workers.equals(Set.of("lb1")) && orchestrator.figures().master());
 
                 joined = false;
-                awaitBeat(Set::isEmpty);
+                beatUntil(Set::isEmpty);
                 assertThat(orchestrator.forgetAbsent()).as("it is the master").isFalse();
                 assertThat(orchestrator.status()).doesNotContain("master");
 
                 joined = true;
-                awaitBeat(workers -> orchestrator.figures().master());
+                beatUntil(workers -> orchestrator.figures().master());
                 self = Simulation.member("moved");
-                awaitBeat(Set::isEmpty);
+                beatUntil(Set::isEmpty);
                 assertThat(orchestrator.figures().master()).isFalse();
 
                 self = Simulation.member("lb1");
-                awaitBeat(workers -> orchestrator.figures().master());
+                beatUntil(workers -> orchestrator.figures().master());
             }
             assertThat(orchestrator.status()).as("after the end").doesNotContain("master");
         }

@@ -1,7 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.testing.LocalHttp;
 import java.net.URI;
 import java.util.List;
@@ -12,11 +14,15 @@ import org.junit.jupiter.api.Test;
 class PrometheusQueriesTest {
     private static final String SAMPLE = "{\"metric\":{},\"value\":[1,\"%s\"]}";
 
+    private static PrometheusQueries queriesAt(LocalHttp server, String query) {
+        return new PrometheusQueries(URI.create(server.url()), List.of(query), BoundedHttpClient.direct(NEVER));
+    }
+
     @Test
     void aWrongQueryIsExplainedInTheWordsOfPrometheus() throws Exception {
         String answer = "{\"status\":\"error\",\"errorType\":\"bad_data\",\"error\":\"parse error:\\nunclosed\"}";
         try (LocalHttp server = new LocalHttp(exchange -> LocalHttp.text(exchange, 400, answer))) {
-            PrometheusQueries queries = new PrometheusQueries(URI.create(server.url()), List.of("sum("));
+            PrometheusQueries queries = queriesAt(server, "sum(");
             queries.ask(() -> 0);
             assertThat(queries.problem().orElseThrow().argument("error")).endsWith("status 400: parse error: unclosed");
         }
@@ -27,7 +33,7 @@ class PrometheusQueriesTest {
         AtomicReference<String> result = new AtomicReference<>(SAMPLE.formatted("12.5"));
         try (LocalHttp server = new LocalHttp(exchange -> LocalHttp.text(
                 exchange, 200, "{\"data\":{\"resultType\":\"vector\",\"result\":[" + result.get() + "]}}"))) {
-            PrometheusQueries queries = new PrometheusQueries(URI.create(server.url()), List.of("a + b"));
+            PrometheusQueries queries = queriesAt(server, "a + b");
             queries.ask(() -> 0);
             assertThat(queries.values(15_000)).isEqualTo(Map.of("a + b", 12.5));
             assertThat(queries.values(15_001)).isEmpty();

@@ -61,13 +61,13 @@ public final class EngineClient implements AutoCloseable {
      */
     private static final Duration CHANGE = Duration.ofMinutes(5);
 
-    private static final int CONNECT_MILLIS = 1_000;
+    private static final Duration CONNECT = Duration.ofSeconds(1);
 
     /**
      * How long to watch a test connection to a published port. The engine's port forwarder accepts every connection,
      * and then hangs up if the container is not listening. The test passes if the connection stays open for this time.
      */
-    private static final long FORWARDER_MILLIS = 150;
+    public static final Duration FORWARDER = Duration.ofMillis(150);
 
     /** The result of probing a port. */
     public enum Answer {
@@ -86,7 +86,20 @@ public final class EngineClient implements AutoCloseable {
 
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final EventLoop loop = loops.loops().get(0).executor();
+    private final Duration answerTimeout;
+    private final Duration connectTimeout;
+    private final Duration forwarderWait;
     private volatile @Nullable SocketAddress socket;
+
+    public EngineClient() {
+        this(ANSWER, CONNECT, FORWARDER);
+    }
+
+    public EngineClient(Duration answerTimeout, Duration connectTimeout, Duration forwarderWait) {
+        this.answerTimeout = answerTimeout;
+        this.connectTimeout = connectTimeout;
+        this.forwarderWait = forwarderWait;
+    }
 
     /** Sets the engine's address. */
     public void use(SocketAddress address) {
@@ -97,7 +110,7 @@ public final class EngineClient implements AutoCloseable {
 
     /** Sends a GET request. The result is a missing node if the engine responds with 404. */
     public CompletableFuture<JsonNode> get(String path) {
-        return send(HttpMethod.GET, path, new Exchange(null), ANSWER);
+        return send(HttpMethod.GET, path, new Exchange(null), answerTimeout);
     }
 
     /**
@@ -112,7 +125,7 @@ public final class EngineClient implements AutoCloseable {
 
     /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
     public CompletableFuture<?> follow(Events events) {
-        return send(HttpMethod.GET, "/events", new Exchange(events), ANSWER);
+        return send(HttpMethod.GET, "/events", new Exchange(events), answerTimeout);
     }
 
     private CompletableFuture<JsonNode> send(HttpMethod method, String path, Exchange exchange, Duration limit) {
@@ -159,13 +172,13 @@ public final class EngineClient implements AutoCloseable {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(connectTimeout.toMillis()))
                 .handler(new SimpleChannelInboundHandler<ByteBuf>() {
                     @Override
                     public void channelActive(ChannelHandlerContext ctx) {
                         if (forwarded) {
                             var unused = loop.schedule(
-                                    () -> answer.complete(Answer.OPEN), FORWARDER_MILLIS, TimeUnit.MILLISECONDS);
+                                    () -> answer.complete(Answer.OPEN), forwarderWait.toMillis(), TimeUnit.MILLISECONDS);
                         } else {
                             answer.complete(Answer.OPEN);
                         }
