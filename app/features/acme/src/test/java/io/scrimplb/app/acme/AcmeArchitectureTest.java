@@ -1,8 +1,11 @@
 package io.scrimplb.app.acme;
 
 import io.scrimplb.testing.PackageTable;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Part.SLOW)
 final class AcmeArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {

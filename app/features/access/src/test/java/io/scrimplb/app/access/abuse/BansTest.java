@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.peers.TableSimulation;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -137,6 +139,7 @@ class BansTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void bansKeepThePromisesOfEveryTable() {
         TableSimulation.of((process, context) -> {
                     Balancer balancer = new Balancer(process, context);
@@ -284,6 +287,7 @@ class BansTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aFullListRefusesMoreAndReachesANewLoadBalancerBeforeItIsReady() throws Exception {
         Balancer a = start('a');
         List<Network> all = IntStream.range(0, Bans.MAX_BANS)
@@ -462,6 +466,7 @@ class BansTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void neitherAutomaticBansNorUnbansPushOutTheBansOfOperators() {
         Balancer a = start('a');
         a.ban(CLIENT, HOUR);

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -127,6 +129,7 @@ final class PasswordChecksTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 20, 500})
+    @Tag(Part.SLOW)
     void aFloodGetsAQuarterOfTheTimeAndAUserStillGetsIn(int clients) {
         flood(clients, 100, Duration.ofSeconds(40));
         assertThat(busyNanos).isBetween(now() / 5, now() / 4 + TimeUnit.MILLISECONDS.toNanos(1_100));

@@ -188,6 +188,7 @@ class LocalCaTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void hostsBeyondTheLimitDoNotDisplaceACertificate() {
         start(first);
         CertificateSpec existing = certificates(first).get(0);

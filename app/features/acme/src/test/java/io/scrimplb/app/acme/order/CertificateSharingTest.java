@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.peers.TableSimulation;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.trust.P256;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -102,6 +104,7 @@ class CertificateSharingTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aNewLoadBalancerGetsAllCertificatesTheAccountAndTheLedger() throws Exception {
         LoadBalancer old = start();
         for (int i = 0; i < 20; i++) {
@@ -222,6 +225,7 @@ class CertificateSharingTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Tag(Part.SLOW)
     void allAgreeAfterAPartitionEvenIfMessagesAreLost(long seed) {
         fleet.random.setSeed(seed);
         fleet.loss = 0.4;
@@ -247,6 +251,7 @@ class CertificateSharingTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void certificatesAndTheLedgerConvergeAfterFaults() {
         List<IssuedCertificate> issued = IntStream.range(0, 30)
                 .mapToObj(i -> certificate("h" + i % 3 + ".example.com", 60 + i))

@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.EOFException;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,6 +151,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void unbufferedOutputIsPassedOnAtOnceAndOnlyAsFastAsTheClientReads() throws Exception {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /");
@@ -258,6 +261,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anUnwantedBodyIsReadOnlyUpToALimit() throws IOException {
         site.write("big.txt", "x".repeat(8 << 20));
         String mebibyte = "x".repeat(1 << 20);
@@ -293,6 +297,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aPhpFpmThatHasLeftItsSocketBehindFailsUntilItIsBackAlsoWithoutRequests() throws IOException {
         UnixDomainSocketAddress socket = UnixDomainSocketAddress.of(directory.resolve("fpm"));
         ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(socket).close();

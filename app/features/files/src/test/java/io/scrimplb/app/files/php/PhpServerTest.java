@@ -151,6 +151,7 @@ final class PhpServerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Part.SLOW)
     void aScriptFinishesBeforeItsClientReadsOrLeaves(boolean reads) throws Exception {
         start(Long.MAX_VALUE);
         try (RawHttp client = begin("GET /");
@@ -164,6 +165,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aScriptWaitsOnceTheSpaceIsUsedUpAndUploadsStillWork() throws Exception {
         start(6 * MIB);
         try (RawHttp client = begin("GET /");
@@ -179,6 +181,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aResponseNeedsNoDisk() throws Exception {
         start(0);
         try (RawHttp client = begin("GET /");
@@ -219,6 +222,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void transfersMoveToTheDiskEarlyWhileOthersUseTheSpareMemory() throws Exception {
         start(Long.MAX_VALUE);
         temporary.countMemory(TemporaryFiles.SPARE_MEMORY_BYTES);
@@ -259,6 +263,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void fiveScriptsOfOneSlowClientFinishWhileThereIsSpace() throws Exception {
         start(200 * MIB);
         for (int i = 0; i < 5; i++) {
@@ -288,6 +293,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aChunkedBodyBeyondTheDefaultSizeGets413() throws IOException {
         start(Long.MAX_VALUE);
         try (RawHttp client = begin("POST /", "Transfer-Encoding: chunked")) {
@@ -382,6 +388,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aSteadyDownloadStaysSmallInMemoryWhileTheStorageIsFull() throws Exception {
         start(16 * MIB);
         temporary.countMemory(TemporaryFiles.SPARE_MEMORY_BYTES - MIB);
@@ -455,6 +462,7 @@ final class PhpServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void onlyTheLargestHolderLosesItsResponsesToAWaitingClient() throws Exception {
         try (CapturedLog log = new CapturedLog()) {
             // Once responses have ended, the worker that they occupied may take any time to become free.

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.EOFException;
 import java.io.File;
@@ -35,6 +36,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -229,6 +231,7 @@ final class FileServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void onlySomeClientsAtATimeGetSeveralRanges() throws IOException {
         try (RandomAccessFile big =
                 new RandomAccessFile(site.root().resolve("big").toFile(), "rw")) {
@@ -294,6 +297,7 @@ final class FileServerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void sendsRangesAndListingsThatNeedSeveralReads() throws IOException {
         String content = IntStream.range(0, 200_000).mapToObj(Integer::toString).collect(Collectors.joining());
         site.write("big", content);

@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,10 +22,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Puts targets together from the pieces that attacks use, and looks at what each would be answered with. */
+@Tag(Part.SLOW)
 final class PathMappingFuzzTest {
 
     private static final List<String> NAMES = List.of(

@@ -16,6 +16,7 @@ import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.testing.CapturedLog;
+import io.scrimplb.testing.Part;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
@@ -47,6 +48,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +121,7 @@ final class LocalApplicationsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Part.SLOW)
     void aMissingSocketIsNoProblemUntilTheHoldEnds(boolean php) throws IOException {
         Files.writeString(directory.resolve("index.php"), "");
         LocalTarget target = php
@@ -217,6 +220,7 @@ final class LocalApplicationsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anApplicationFailsWhileItsDirectoryOrSocketIsMissing() throws IOException {
         LocalTarget site = files("site");
         Path moved = Files.move(directory.resolve("site"), directory.resolve("moved"));

@@ -16,6 +16,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.testing.Part;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -128,6 +130,7 @@ class DnsTcpHandlerTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
     @EnabledOnOs(OS.LINUX)
+    @Tag(Part.SLOW)
     void tooManyConnectionsCloseTheOldestOneOnly(int networks) throws IOException {
         serve(NEVER);
         int limit = networks == 1 ? DnsTcpHandler.MAX_CONNECTIONS_PER_NETWORK : DnsTcpHandler.MAX_CONNECTIONS;
@@ -179,6 +182,7 @@ class DnsTcpHandlerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aClientThatAsksAndNeverReadsIsClosed() throws IOException {
         serve(NEVER);
         Socket socket = connect(0);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,6 +39,7 @@ class RegionsTest {
     /** Networks vary only in their first byte, so that every result can be compared with an exhaustive search. */
     @ParameterizedTest
     @CsvSource({"4", "16"})
+    @Tag(Part.SLOW)
     void theScopeIsTheLargestNetworkWhoseClientsAllHaveTheSameRegions(int bytes) {
         Random random = new Random(7871);
         for (int round = 0; round < 100; round++) {

@@ -7,11 +7,14 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.testing.Part;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What 1,000 hosts under 20 load balancers under 2 public ones cost each level. */
+@Tag(Part.SLOW)
 class TreeSimulationTest {
 
     private static final int RACKS = 20;

@@ -8,10 +8,12 @@ import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -389,6 +391,7 @@ class VipElectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag(Part.SLOW)
     void afterAnyTroubleExactlyOneHoldsItAndTheNetworkKnowsWhich(boolean withProbes) {
         probes = withProbes;
         checkHistory(22);
@@ -397,6 +400,7 @@ class VipElectionTest {
     /** In many of these histories, the holder announces itself while it is cut off from the clients but not from its peers. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag(Part.SLOW)
     void theNetworkLearnsTheHolderEvenIfItsAnnouncementWasLost(boolean withProbes) {
         SimulatedFleet.seeds(10).forEach(seed -> {
             VipElectionTest history = new VipElectionTest();

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.api.DescribedApi;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainTracker;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.NullSource;
@@ -102,6 +104,7 @@ class DrainResourcesTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void answersAreAsDescribed() throws Exception {
         DescribedApi api = new DescribedApi(
                 URI.create("http://127.0.0.1:" + server.address().getPort()), TOKEN);

@@ -10,15 +10,18 @@ import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.HoldMode;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications fall asleep and wake up, in simulated time. */
+@Tag(Part.SLOW)
 class SleepTest {
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final Duration MOMENT = Duration.ofSeconds(3);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -191,6 +193,7 @@ class QueuedAccessLogTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aSlowReaderCausesDroppedRecordsAndNeverBlocks() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
@@ -212,6 +215,7 @@ class QueuedAccessLogTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void longTextsDoNotFillTheMemory() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
@@ -231,6 +235,7 @@ class QueuedAccessLogTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void linesOfSeveralThreadsAreCompleteAndInOrder() throws InterruptedException {
         int threads = 3;
         int perThread = 10_000;

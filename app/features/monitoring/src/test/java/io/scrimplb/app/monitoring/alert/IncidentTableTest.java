@@ -7,12 +7,14 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +46,7 @@ class IncidentTableTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
+    @Tag(Part.SLOW)
     void aKindOfProblemNeitherFloodsTheWebhooksNorHidesOtherKinds(int count) {
         for (int round = 0; round < IncidentTable.QUOTA + 2; round++) {
             last(70, applications(round + "-", count));

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,9 +17,11 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a scrape of a large installation costs: 200 applications with 10 endpoints each. */
+@Tag(Part.SLOW)
 class ScrapeCostTest {
     private static final int APPLICATIONS = 200;
     private static final int ENDPOINTS = 10;

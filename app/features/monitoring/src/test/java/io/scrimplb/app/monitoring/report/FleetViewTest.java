@@ -23,6 +23,7 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class FleetViewTest {
@@ -202,6 +204,7 @@ final class FleetViewTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void twoHundredApplicationsWithTenEndpointsFitIntoNotes() {
         for (String name : List.of("lb-a", "lb-b", "lb-c")) {
             for (int i = 0; i < 200; i++) {

@@ -32,6 +32,7 @@ import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,6 +50,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the first page of the console gets from two load balancers. */
@@ -206,6 +208,7 @@ final class OverviewTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anHourOfAnOpenConsoleCostsAFewMegabytesWithFiveThousandApplications() throws IOException {
         Random random = new Random(1);
         for (int i = 0; i < 5_000; i++) {

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -101,6 +103,7 @@ final class UsageLedgerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void eachSpanHasExactlyItsRequestsAndTheMonthForgetsWhatIsOlder() {
         offer("blog");
         for (int day = 0; day < 40; day++) {
@@ -172,6 +175,7 @@ final class UsageLedgerTest {
 
     @ParameterizedTest
     @CsvSource({"3650,false", "-20000,false", "10,false", "3650,true", "-20000,true", "10,true"})
+    @Tag(Part.SLOW)
     void aClockThatIsWrongForAWhileLeavesTheOtherDaysAsTheyWere(int days, boolean atStart) throws IOException {
         offer("blog");
         ledger.add(Map.of("blog", ONE), clock.millis());
@@ -213,6 +217,7 @@ final class UsageLedgerTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aFullFileCanStillBeReadAndHasTheDaysOfExistingApplications() throws IOException {
         ledger = new UsageLedger(UsageLedger.MAX_ACCOUNTS);
         Random random = new Random(1);

@@ -29,6 +29,7 @@ import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MemberProblems.Entry;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -41,6 +42,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ProblemMonitorTest {
@@ -390,6 +392,7 @@ final class ProblemMonitorTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void theListOfFiveThousandApplicationsIsBounded() {
         join("a", Claims.UNLIMITED, "192.168.1.10");
         IntStream.rangeClosed(1, 5_000).forEach(port -> offer("app" + port, "a", port, Map.of()));

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.peers.TableSimulation;
+import io.scrimplb.testing.Part;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +22,7 @@ final class LogoutsHistoryTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void logoutsSurviveFaults() {
         TableSimulation.of((process, context) -> {
                     Logouts logouts = Logouts.open(process.peers, process.roster, process.files, process.worker());
@@ -68,6 +71,7 @@ final class LogoutsHistoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8, 20, 64, 127})
+    @Tag(Part.SLOW)
     void collidingAccountsEndNoSessionOfAnotherUser(int accounts) {
         List<Logouts.Ended> flood = IntStream.range(0, 1_000)
                 .mapToObj(number -> new Logouts.Ended(number % accounts, number / 50, "id " + number))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.app.fleet.orchestrator.scaling.Simulation.Node;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.HashSet;
 import java.util.List;
@@ -14,12 +15,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of the orchestrator, in seeded simulations. {@code -Dscrimp.test.seeds=N} runs more of them. */
+@Tag(Part.SLOW)
 class PromisesTest {
     private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", TestSize.of(2, 20));
     private static final List<String> WORK =
