@@ -11,10 +11,10 @@ import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.testing.TestClock;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +37,7 @@ class OrderContextTest {
     void addressesOfAllLoadBalancersAreKnownToOrders() throws Exception {
         InetAddress own = InetAddress.getByName("203.0.113.7");
         InetAddress others = InetAddress.getByName("203.0.113.8");
-        AcmeState state = new AcmeState(new StateDirectory(directory), new TestClock());
+        AcmeState state = new AcmeState(new StateDirectory(directory), Clock.systemUTC());
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), () -> Set.of(own), () -> {});
@@ -74,7 +74,7 @@ class OrderContextTest {
                 new PreflightCheck(),
                 state,
                 sharing,
-                new CertificatePublisher(new CertificateRegistry(new TestClock()), state, settings),
+                new CertificatePublisher(new CertificateRegistry(Clock.systemUTC()), state, settings),
                 workers);
     }
 }

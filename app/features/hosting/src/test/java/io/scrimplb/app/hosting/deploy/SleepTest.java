@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications fall asleep and wake up, in simulated time. */
-@Tag(Part.SLOW)
 class SleepTest {
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final Duration MOMENT = Duration.ofSeconds(3);
@@ -31,6 +30,7 @@ class SleepTest {
     private SimulatedHost host = new SimulatedHost(Optional.empty(), BLOG);
 
     @Test
+    @Tag(Part.SLOW)
     void anIdleApplicationIsStoppedAndWaitingRequestsStartItOnce() {
         host.pass(IDLE.minus(MOMENT));
         assertAwake();
@@ -113,6 +113,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aRequestOrAnOpenConnectionAtAnyLoadBalancerKeepsItAwake() {
         for (int i = 0; i < 3; i++) {
             host.second.activity++;
@@ -184,6 +185,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aProcessThatStartsFindsItAsleepAndDoesNotWakeIt() {
         host = new SimulatedHost(Optional.empty());
         host.running = false;
@@ -210,6 +212,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStartThatFailsIsAProblemAndIsRepeatedLessAndLessOften() {
         fallAsleep();
         host.refusal = Optional.of("unit not found");
