@@ -44,7 +44,8 @@ public final class ApplicationCounters {
         countError(loop, cause, System.nanoTime());
     }
 
-    void countError(int loop, ErrorCause cause, long nowNanos) {
+    /** @param nowNanos the current {@link System#nanoTime()} */
+    public void countError(int loop, ErrorCause cause, long nowNanos) {
         counters.mark(loop, nowNanos);
         counters.add(loop, cause.ordinal(), 1);
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
@@ -7,6 +8,7 @@ import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +37,8 @@ final class PasswordChecksTest {
     private String hashPrefix = "";
 
     private final PasswordChecks checks = new PasswordChecks(
-            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}),
+            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}, NEVER),
+            worker,
             this::now,
             (password, hash) -> {
                 busyNanos += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(hash.substring(this.hashPrefix.length())));
@@ -125,6 +129,7 @@ final class PasswordChecksTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 20, 500})
+    @Tag(Part.SLOW)
     void aFloodGetsAQuarterOfTheTimeAndAUserStillGetsIn(int clients) {
         flood(clients, 100, Duration.ofSeconds(40));
         assertThat(busyNanos).isBetween(now() / 5, now() / 4 + TimeUnit.MILLISECONDS.toNanos(1_100));

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
@@ -8,7 +9,7 @@ import io.scrimplb.app.platform.certificates.SealedBox;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
-import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.net.InetAddress;
 import java.net.URI;
@@ -25,7 +26,7 @@ class OrderContextTest {
     @TempDir
     Path directory;
 
-    private final AcmeWorkers workers = new AcmeWorkers(Worker::named);
+    private final AcmeWorkers workers = new AcmeWorkers(PatientWorker::new, PATIENCE);
 
     @AfterEach
     void end() {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.php;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +10,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.EOFException;
 import java.io.IOException;
@@ -31,6 +33,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,6 +151,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void unbufferedOutputIsPassedOnAtOnceAndOnlyAsFastAsTheClientReads() throws Exception {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /");
@@ -257,6 +261,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anUnwantedBodyIsReadOnlyUpToALimit() throws IOException {
         site.write("big.txt", "x".repeat(8 << 20));
         String mebibyte = "x".repeat(1 << 20);
@@ -292,6 +297,7 @@ final class FastCgiTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aPhpFpmThatHasLeftItsSocketBehindFailsUntilItIsBackAlsoWithoutRequests() throws IOException {
         UnixDomainSocketAddress socket = UnixDomainSocketAddress.of(directory.resolve("fpm"));
         ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(socket).close();
@@ -313,7 +319,7 @@ final class FastCgiTest {
         client.begin("GET /");
         try (ScriptRun run = new ScriptRun(php)) {
             client.close();
-            run.socket.setSoTimeout(30_000);
+            run.socket.setSoTimeout(PATIENCE_MILLIS);
 
             assertThat(run.socket.getInputStream().read()).isEqualTo(-1);
         }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.local;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.NEVER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
@@ -16,6 +16,7 @@ import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.testing.CapturedLog;
+import io.scrimplb.testing.Part;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
@@ -47,6 +48,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +62,7 @@ final class LocalApplicationsTest {
     private volatile LocalApplications.Admission admission = (from, to) -> true;
 
     private final LocalApplications local = new LocalApplications(
-            Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), new FilesModule());
+            Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), TestSite::servers, NEVER);
 
     @AfterEach
     void close() {
@@ -119,6 +121,7 @@ final class LocalApplicationsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Part.SLOW)
     void aMissingSocketIsNoProblemUntilTheHoldEnds(boolean php) throws IOException {
         Files.writeString(directory.resolve("index.php"), "");
         LocalTarget target = php
@@ -217,6 +220,7 @@ final class LocalApplicationsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anApplicationFailsWhileItsDirectoryOrSocketIsMissing() throws IOException {
         LocalTarget site = files("site");
         Path moved = Files.move(directory.resolve("site"), directory.resolve("moved"));

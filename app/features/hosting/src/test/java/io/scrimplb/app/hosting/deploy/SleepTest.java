@@ -10,12 +10,14 @@ import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.HoldMode;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications fall asleep and wake up, in simulated time. */
@@ -28,6 +30,7 @@ class SleepTest {
     private SimulatedHost host = new SimulatedHost(Optional.empty(), BLOG);
 
     @Test
+    @Tag(Part.SLOW)
     void anIdleApplicationIsStoppedAndWaitingRequestsStartItOnce() {
         host.pass(IDLE.minus(MOMENT));
         assertAwake();
@@ -110,6 +113,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aRequestOrAnOpenConnectionAtAnyLoadBalancerKeepsItAwake() {
         for (int i = 0; i < 3; i++) {
             host.second.activity++;
@@ -181,6 +185,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aProcessThatStartsFindsItAsleepAndDoesNotWakeIt() {
         host = new SimulatedHost(Optional.empty());
         host.running = false;
@@ -207,6 +212,7 @@ class SleepTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aStartThatFailsIsAProblemAndIsRepeatedLessAndLessOften() {
         fallAsleep();
         host.refusal = Optional.of("unit not found");

@@ -1,10 +1,12 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -131,12 +134,12 @@ class QueuedAccessLogTest {
     @Test
     void aNewFileIsPrivateAndAnExistingOneKeepsItsPermissions() throws IOException {
         Path file = directory.resolve("access.log");
-        start(AccessLogConfig.Format.JSON, file).close();
+        start(AccessLogConfig.Format.JSON, file).close(PATIENCE);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-r-----");
 
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-r--"));
-        start(AccessLogConfig.Format.JSON, file).close();
+        start(AccessLogConfig.Format.JSON, file).close(PATIENCE);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-rw-r--");
     }
@@ -148,8 +151,8 @@ class QueuedAccessLogTest {
         for (int i = 0; i < 1_000; i++) {
             log.write(Records.full("/" + i, "x"));
         }
-        log.close();
-        log.close();
+        log.close(PATIENCE);
+        log.close(PATIENCE);
         assertThat(Files.readAllLines(file)).hasSize(1_000);
         assertThat(log.dropped()).isZero();
         log.write(Records.full("/late", "x"));
@@ -190,6 +193,7 @@ class QueuedAccessLogTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aSlowReaderCausesDroppedRecordsAndNeverBlocks() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
@@ -205,14 +209,13 @@ class QueuedAccessLogTest {
         long dropped = log.dropped();
         assertThat(dropped).isBetween(1L, records / 2L);
         target.gate.countDown();
-        // Closing waits for 2 s at most, too little for a busy machine.
-        await().until(() -> target.text().lines().count() == records - dropped);
-        log.close();
+        log.close(PATIENCE);
         assertThat(target.text().lines()).hasSize((int) (records - dropped));
         assertThat(log.dropped()).isEqualTo(dropped);
     }
 
     @Test
+    @Tag(Part.SLOW)
     void longTextsDoNotFillTheMemory() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
@@ -228,10 +231,11 @@ class QueuedAccessLogTest {
         long fit = QueuedAccessLog.MAX_WAITING_BYTES / 100_000;
         assertThat(log.dropped()).isBetween(1_000 - fit - 2, 1_000 - fit + 2);
         target.gate.countDown();
-        log.close();
+        log.close(PATIENCE);
     }
 
     @Test
+    @Tag(Part.SLOW)
     void linesOfSeveralThreadsAreCompleteAndInOrder() throws InterruptedException {
         int threads = 3;
         int perThread = 10_000;
@@ -253,8 +257,7 @@ class QueuedAccessLogTest {
         for (Thread loop : loops) {
             loop.join();
         }
-        await().until(() -> target.text().lines().count() == threads * perThread);
-        log.close();
+        log.close(PATIENCE);
 
         assertThat(log.dropped()).isZero();
         for (int t = 0; t < threads; t++) {
