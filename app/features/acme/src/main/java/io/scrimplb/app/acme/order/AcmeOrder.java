@@ -121,7 +121,7 @@ record AcmeOrder(
         Collection<InetAddress> resolved = List.of();
         boolean proxied = false;
         if (settings.check() && inTurn != AcmeConfig.Challenge.DNS_01) {
-            resolved = PreflightCheck.resolve(host);
+            resolved = context.resolve(host);
             Set<InetAddress> own = context.addresses();
             Optional<String> objection = PreflightCheck.objection(host, resolved, own);
             if (objection.isPresent()) {

@@ -6,6 +6,7 @@ import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,7 +27,7 @@ final class OrderContext {
 
     private final AcmeSettings settings;
     private final AcmeClient authority;
-    private final PreflightCheck check;
+    private final HostProbe probe;
     private final AcmeState state;
     private final CertificateSharing sharing;
     private final CertificatePublisher publisher;
@@ -36,14 +37,14 @@ final class OrderContext {
     OrderContext(
             AcmeSettings settings,
             AcmeClient authority,
-            PreflightCheck check,
+            HostProbe probe,
             AcmeState state,
             CertificateSharing sharing,
             CertificatePublisher publisher,
             AcmeWorkers workers) {
         this.settings = settings;
         this.authority = authority;
-        this.check = check;
+        this.probe = probe;
         this.state = state;
         this.sharing = sharing;
         this.publisher = publisher;
@@ -158,6 +159,11 @@ final class OrderContext {
         return sharing.missesLoadBalancer();
     }
 
+    /** Returns all addresses of a host, or an empty collection if it cannot be resolved. */
+    Collection<InetAddress> resolve(String host) {
+        return probe.resolve(host);
+    }
+
     /** Returns the addresses of all load balancers in the cluster. */
     Set<InetAddress> addresses() throws InterruptedException {
         return workers.call(sharing::addresses);
@@ -173,7 +179,7 @@ final class OrderContext {
                 workers.call(() -> List.copyOf(state.members().participants().keySet()));
         // Other load balancers refuse to fetch from an IP address on our behalf.
         if (others.isEmpty() || IpLiteral.parseHost(challenge.host()).isPresent()) {
-            return check.fetch(challenge, port);
+            return probe.fetch(challenge, port);
         }
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         var unchecked = new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
  * <p>The HTTP check fetches the challenge, just as the CA will. The DNS check covers every address, because the CA may
  * pick any. Each address must plausibly lead to a load balancer, either directly or through a CDN or NAT gateway.
  */
-final class PreflightCheck {
+final class PreflightCheck implements HostProbe {
     enum Outcome {
         /** A load balancer of this cluster answered. */
         OURS,
@@ -66,8 +66,8 @@ final class PreflightCheck {
         this.client = BoundedHttpClient.remote(timeout, timeout.multipliedBy(2));
     }
 
-    /** Returns all addresses of a host, or an empty collection if it cannot be resolved. */
-    static Collection<InetAddress> resolve(String host) {
+    @Override
+    public Collection<InetAddress> resolve(String host) {
         try {
             return List.of(InetAddress.getAllByName(host));
         } catch (UnknownHostException e) {
@@ -75,8 +75,8 @@ final class PreflightCheck {
         }
     }
 
-    /** Fetches a challenge as the CA would (RFC 8555, 8.3). */
-    Result fetch(SharedChallenge.Http challenge, int port) throws InterruptedException {
+    @Override
+    public Result fetch(SharedChallenge.Http challenge, int port) throws InterruptedException {
         URI address = URI.create("http://" + challenge.host() + (port == 80 ? "" : ":" + port)
                 + "/.well-known/acme-challenge/" + challenge.token());
         HttpRequest request =
