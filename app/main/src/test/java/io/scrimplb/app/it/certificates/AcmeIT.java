@@ -138,6 +138,37 @@ class AcmeIT {
         Waiting.until("the certificate", () -> pebble.log().contains("Issued certificate"));
     }
 
+    @Test
+    void aNameBehindAProxyThatRedirectsGetsItsCertificateAndAnotherOneIfTheFileIsLost() throws Exception {
+        Path python = Rig.find("python3", "python3");
+        fabric.output("lb1", "ip", "address", "add", "203.0.113.1/32", "dev", "lo");
+        List<String> cdn = new ArrayList<>(fabric.on("lb2"));
+        cdn.addAll(List.of(python.toString(), "-c", """
+                import http.server
+                class Redirect(http.server.BaseHTTPRequestHandler):
+                    def do_GET(self):
+                        self.send_response(301)
+                        self.send_header("Location", "http://%s" + self.path)
+                        self.end_headers()
+                http.server.socketserver.TCPServer(("", 80), Redirect).serve_forever()
+                """.formatted(fabric.address(1))));
+        rig.program(Path.of("/usr/bin/env"), cdn.toArray(String[]::new));
+        Waiting.until(
+                "the proxy listens",
+                () -> curl("lb2", "-w", "%{http_code}", "http://127.0.0.1/").equals("301"));
+
+        Scrimp balancer = member("lb", "lb1", 1, "--app", "shop=8081," + HOST);
+        balancer.awaitLog(HOST + " has a certificate");
+        assertThat(balancer.report()).doesNotContain("cannot order");
+
+        balancer.term();
+        balancer.awaitExit();
+        try (var authorities = Files.newDirectoryStream(directory.resolve("state-lb1/acme"))) {
+            Files.delete(authorities.iterator().next().resolve("certificates/" + HOST + ".pem"));
+        }
+        member("lb", "lb1", 1, "--app", "shop=8081," + HOST).awaitLog(HOST + " has a certificate");
+    }
+
     private Scrimp balancer(String host, int number) throws IOException {
         Scrimp process = member("lb", host, number);
         process.awaitLog("load balancer ready");

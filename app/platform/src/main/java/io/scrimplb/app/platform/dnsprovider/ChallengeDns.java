@@ -105,7 +105,7 @@ public final class ChallengeDns {
     public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
         long start = time.nanos();
         String target = name;
-        Optional<String> alias = aliasOf(name);
+        Optional<String> alias = firstAlias(name);
         for (int followed = 0; alias.isPresent(); followed++) {
             if (followed == MAX_ALIASES || hasPassed(LOOKUP_LIMIT, start)) {
                 throw new IOException("the CNAME chain of " + name + " loops or is too long; correct the records");
@@ -121,6 +121,23 @@ public final class ChallengeDns {
         return new TxtRecord(zoneOf(target, start), target, value);
     }
 
+    /** Most names have no CNAME. If we know the zone, a failed lookup is therefore no reason not to try. */
+    private Optional<String> firstAlias(String name) throws IOException {
+        try {
+            return aliasOf(name);
+        } catch (IOException e) {
+            if (!isInConfiguredZone(name)) {
+                throw e;
+            }
+            log.warn("{}; creating the TXT record there anyway", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private boolean isInConfiguredZone(String name) {
+        return configuredZone.filter(zone -> ("." + name).endsWith("." + zone)).isPresent();
+    }
+
     /**
      * Returns the target of the CNAME record at {@code name}, or empty if there is none.
      *
@@ -134,8 +151,8 @@ public final class ChallengeDns {
     }
 
     private String zoneOf(String name, long start) throws IOException {
-        if (configuredZone.isPresent() && ("." + name).endsWith("." + configuredZone.get())) {
-            return configuredZone.get();
+        if (isInConfiguredZone(name)) {
+            return configuredZone.orElseThrow();
         }
         for (String zone = name; !hasPassed(LOOKUP_LIMIT, start); zone = zone.substring(zone.indexOf('.') + 1)) {
             if (lookups.isZone(zone)) {
@@ -183,9 +200,7 @@ public final class ChallengeDns {
     public void await(TxtRecord record) throws IOException, InterruptedException {
         long start = time.nanos();
         Duration limit = builtIn ? BUILT_IN_LIMIT : PROVIDER_LIMIT;
-        List<String> pending = new ArrayList<>(lookups.nameServers(record.zone()).stream()
-                .limit(MAX_NAME_SERVERS)
-                .toList());
+        List<String> pending = new ArrayList<>(nameServers(record.zone()));
         Set<String> answering = new HashSet<>();
         while (!hasPassed(limit, start)) {
             time.sleep(PAUSE);
@@ -216,6 +231,16 @@ public final class ChallengeDns {
         log.warn(
                 "the TXT record {} cannot be checked from this machine; asking the CA to validate it anyway",
                 record.name());
+    }
+
+    /** Returns the name servers of a zone, or an empty list if they cannot be looked up. */
+    private List<String> nameServers(String zone) {
+        try {
+            return lookups.nameServers(zone).stream().limit(MAX_NAME_SERVERS).toList();
+        } catch (IOException e) {
+            log.debug("{}", e.getMessage());
+            return List.of();
+        }
     }
 
     private boolean hasPassed(Duration limit, long startNanos) {

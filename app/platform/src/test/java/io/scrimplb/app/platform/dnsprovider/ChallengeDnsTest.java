@@ -190,6 +190,15 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     }
 
     @Test
+    void aSilentResolverDoesNotStopAChallengeInTheConfiguredZone() throws Exception {
+        reachable = server -> false;
+        ChallengeDns dns = dns(false, Optional.of("example.com"));
+
+        assertThat(dns.locate(NAME, "value", name -> false)).isEqualTo(RECORD);
+        dns.await(RECORD);
+    }
+
+    @Test
     void failuresSayWhatAndWhereAndARemovalIsRepeated() throws Exception {
         assertThatThrownBy(() -> dns().add(RECORD))
                 .hasMessage("the DNS provider cannot create " + NAME + " in the zone example.com: got status 403");

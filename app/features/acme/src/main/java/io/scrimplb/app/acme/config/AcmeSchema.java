@@ -77,8 +77,8 @@ public final class AcmeSchema implements ConfigSection {
                     "check",
                     ScalarTypes.BOOLEAN,
                     "Before ordering a certificate, checks that the domain points to this load balancer,"
-                            + " directly or through a CDN. The check never prevents a renewal in the last sixth of a"
-                            + " certificate's lifetime.")
+                            + " directly or through a CDN. If it does not, the CA is asked anyway: once within ten"
+                            + " minutes, and then once a day.")
             .defaultsTo("true");
     private static final Key<Integer> HTTP_PORT = Key.of(
                     "http-port",

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param record the history of earlier certificate orders for {@code host}
  * @param predecessor the certificate being renewed, or empty if there is none
- * @param urgent whether that certificate is near its end. None of our own checks then prevents the order
+ * @param diskProblem why the certificate could not be saved, or empty if it can
  */
 record AcmeOrder(
         OrderContext context,
@@ -43,7 +43,7 @@ record AcmeOrder(
         HostRecord record,
         PendingKeys keys,
         Optional<IssuedCertificate> predecessor,
-        boolean urgent) {
+        Optional<String> diskProblem) {
     private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
 
     /**
@@ -103,40 +103,56 @@ record AcmeOrder(
      * Tests whether HTTP requests for the host reach this cluster, by serving a made-up challenge and fetching it
      * through the host name. Does not contact the CA.
      */
-    private boolean arrivesHere() throws OrderFailure, InterruptedException {
+    private PreflightCheck.Result probe() throws InterruptedException {
         String token = UUID.randomUUID().toString();
         var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
         try {
-            context.show(probe, urgent);
-            return context.fetch(probe).outcome() == PreflightCheck.Outcome.OURS;
+            boolean everywhere = context.show(probe, CertificateSharing.SHOW_TIMEOUT);
+            PreflightCheck.Result result = context.fetch(probe);
+            // The wrong answer may have come from the load balancer that was not ready.
+            return !everywhere && result.outcome() == PreflightCheck.Outcome.OTHER
+                    ? new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, result.detail())
+                    : result;
         } finally {
             context.hide(probe);
         }
     }
 
-    IssuedCertificate run() throws OrderFailure, InterruptedException {
+    private PreflightCheck.Advice check() throws InterruptedException {
         AcmeSettings settings = context.settings();
         AcmeConfig.Challenge inTurn =
                 DomainValidation.type(settings.challenge(), host, record.streak(), settings.hasDnsProvider(host));
-        Collection<InetAddress> resolved = List.of();
-        boolean proxied = false;
-        if (settings.check() && inTurn != AcmeConfig.Challenge.DNS_01) {
-            resolved = context.resolve(host);
-            Set<InetAddress> own = context.addresses();
-            Optional<String> objection = PreflightCheck.objection(host, resolved, own);
-            if (objection.isPresent()) {
-                // Behind a proxy, use HTTP-01. A TLS-ALPN-01 challenge cannot pass through a proxy that terminates TLS.
-                proxied = settings.challenge() != AcmeConfig.Challenge.TLS_ALPN_01
-                        && PreflightCheck.mayBeProxied(resolved, own)
-                        && arrivesHere();
-                // An address that we do not know may belong to an absent load balancer.
-                boolean inDoubt = !resolved.isEmpty() && context.missesLoadBalancer();
-                if (!proxied && !inDoubt && !urgent) {
-                    throw OrderFailure.local(objection.get());
-                }
-            }
+        if (!settings.check() || inTurn == AcmeConfig.Challenge.DNS_01) {
+            return new PreflightCheck.Advice(inTurn, Optional.empty());
         }
-        AcmeConfig.Challenge type = proxied ? AcmeConfig.Challenge.HTTP_01 : inTurn;
+        Collection<InetAddress> resolved = context.resolve(host);
+        Set<InetAddress> own = context.addresses();
+        if (resolved.isEmpty() || settings.challenge() == AcmeConfig.Challenge.TLS_ALPN_01) {
+            return new PreflightCheck.Advice(inTurn, PreflightCheck.judgeAddresses(host, resolved, own));
+        }
+        boolean tried = record.dispute().filter(dispute -> dispute.orders() > 0).isPresent();
+        return PreflightCheck.advise(host, inTurn, probe(), resolved, own, tried);
+    }
+
+    /** Runs our own check, and returns the type of challenge with which the order goes on. */
+    private AcmeConfig.Challenge chooseChallenge(Objection.Handler objections)
+            throws OrderFailure, InterruptedException {
+        PreflightCheck.Advice advice = check();
+        // Without a delay, a process that keeps crashing would order the certificate that it cannot save at each start.
+        Optional<Objection> objection = diskProblem.map(Objection::negative).or(advice::objection);
+        if (objection.isPresent()) {
+            objections.overrule(objection.get());
+        }
+        if (advice.objection().filter(Objection::isNegative).isPresent()) {
+            // These orders are rare, so they take turns among themselves rather than with the checks between them.
+            int turn = record.dispute().map(Dispute::confirmations).orElse(0);
+            return DomainValidation.type(context.settings().challenge(), host, turn, false);
+        }
+        return advice.type();
+    }
+
+    IssuedCertificate run(Objection.Handler objections) throws OrderFailure, InterruptedException {
+        AcmeConfig.Challenge type = chooseChallenge(objections);
         try {
             AcmeAccount account = account();
             try {
@@ -145,7 +161,7 @@ record AcmeOrder(
                 boolean resumed =
                         record.order().equals(Optional.of(order.getLocation().toString()));
                 for (Authorization authorization : order.getAuthorizations()) {
-                    new DomainValidation(context, host, type, resolved, urgent).run(authorization, resumed);
+                    new DomainValidation(context, host, type, objections).run(authorization, resumed);
                 }
                 return finish(order);
             } catch (AcmeServerException e) {

@@ -8,8 +8,11 @@ import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -109,6 +112,43 @@ final class AcmeState {
 
     OrderLedger ledger() {
         return ledger;
+    }
+
+    /** Returns whether a host has a certificate that has not expired, so that its next order is a renewal. */
+    boolean hasCertificate(String host) {
+        return certificates
+                .certificate(host)
+                .filter(certificate -> now().isBefore(certificate.notAfter()))
+                .isPresent();
+    }
+
+    /** Returns the earliest time for a host's next attempt. The time may be in the past. */
+    Instant nextAttempt(String host, Instant now) {
+        return ledger.nextAttempt(host, hasCertificate(host), now);
+    }
+
+    /** Returns the renewal time of each certificate that has not expired, by host. */
+    Map<String, Instant> renewals() {
+        Map<String, Instant> renewals = new HashMap<>();
+        for (IssuedCertificate certificate : certificates.all()) {
+            if (hasCertificate(certificate.host())) {
+                renewals.put(
+                        certificate.host(),
+                        RenewalSchedule.renewalTime(
+                                certificate.notBefore(),
+                                certificate.notAfter(),
+                                ledger.host(certificate.host()).window(),
+                                certificate.chance()));
+            }
+        }
+        return renewals;
+    }
+
+    /** Returns the hosts for which the leader orders certificates: its own, and those that its peers ask for. */
+    Set<String> hostsToOrder() {
+        Set<String> hosts = new HashSet<>(wanted.hosts());
+        hosts.addAll(members.dueHosts());
+        return hosts;
     }
 
     AcmeOrder.PendingKeys pendingKeys() {
@@ -241,8 +281,8 @@ final class AcmeState {
     }
 
     /**
-     * Checks that the state directory is writable and that no failed write is waiting for a retry. Do not order
-     * certificates unless this check passes, or a restart could lose them.
+     * Checks that the state directory is writable and that no failed write is waiting for a retry. Otherwise a restart
+     * could lose a new certificate.
      *
      * @return a one-line error message, or empty on success
      */
@@ -269,7 +309,7 @@ final class AcmeState {
     void prune() {
         ledger.prune(wanted.hosts(), now());
         certificates.prune(wanted.hosts(), now());
-        pendingKeys.keepOnly(wanted.hosts());
+        pendingKeys.keepOnly(hostsToOrder());
     }
 
     /** Releases the state directory, so that another process can use it. */

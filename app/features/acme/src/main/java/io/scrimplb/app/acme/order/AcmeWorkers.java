@@ -133,6 +133,10 @@ final class AcmeWorkers {
             return neverStarted;
         }
 
+        Instant since() {
+            return since;
+        }
+
         boolean stopped() {
             return stopped;
         }

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 final class CertificateOrders {
     private static final Logger log = LoggerFactory.getLogger(CertificateOrders.class);
 
-    /** Maximum number of concurrent orders. Each may take minutes, and the CA should not be flooded. */
+    /**
+     * Maximum number of concurrent orders. Each may take minutes, and the CA should not be flooded. Orders against a
+     * negative check do not count, because they must delay no others; {@link Dispute#MAX_NEGATIVE} limits them.
+     */
     static final int AT_ONCE = 4;
 
     /** Polling interval for renewal information if the CA does not specify one (RFC 9773, 4.3.2). */
@@ -40,6 +43,9 @@ final class CertificateOrders {
 
     /** Orders under way, by host. */
     private final Map<String, AcmeWorkers.BlockingTask> running = new HashMap<>();
+
+    /** The objections despite which orders are under way, by host. */
+    private final Map<String, Objection> overruled = new HashMap<>();
 
     /** For each host, when to next ask the CA for its suggested renewal time. */
     private final Map<String, Instant> askAgain = new HashMap<>();
@@ -92,9 +98,10 @@ final class CertificateOrders {
             // already have the certificates that are missing here.
             return;
         }
+        overruled.keySet().retainAll(running.keySet());
         for (String host :
-                RenewalSchedule.due(state.wanted().hosts(), renewals(), state.ledger(), running.keySet(), now)) {
-            if (running.size() >= AT_ONCE) {
+                RenewalSchedule.due(state.hostsToOrder(), state.renewals(), state.ledger(), running.keySet(), now)) {
+            if (running.size() - countAgainstNegative() >= AT_ONCE) {
                 break;
             }
             if (isRecordInUse(host)) {
@@ -102,19 +109,13 @@ final class CertificateOrders {
             }
             Optional<String> problem = diskWorks ? Optional.empty() : state.checkWritable();
             diskWorks = problem.isEmpty();
-            boolean urgent = state.certificates()
-                    .certificate(host)
-                    .filter(certificate -> RenewalSchedule.isNearEnd(certificate, now))
-                    .isPresent();
-            if (problem.isPresent() && !urgent) {
-                // Do not order a certificate that cannot be saved. Every restart would lose it and order it again.
-                failed(host, OrderFailure.local(problem.get()).forAllHosts());
-                publisher.markStale();
-                break;
-            }
-            order(host, urgent);
+            order(host, problem);
         }
         askForRenewalInfo(now);
+    }
+
+    private long countAgainstNegative() {
+        return overruled.values().stream().filter(Objection::isNegative).count();
     }
 
     /**
@@ -154,34 +155,25 @@ final class CertificateOrders {
                         .anyMatch(other -> DomainValidation.record(other).equals(DomainValidation.record(host)));
     }
 
-    private Map<String, Instant> renewals() {
-        Map<String, Instant> renewals = new HashMap<>();
-        for (IssuedCertificate certificate : state.certificates().all()) {
-            renewals.put(
-                    certificate.host(),
-                    RenewalSchedule.renewalTime(
-                            certificate.notBefore(),
-                            certificate.notAfter(),
-                            state.ledger().host(certificate.host()).window(),
-                            certificate.chance()));
-        }
-        return renewals;
-    }
-
-    private void order(String host, boolean urgent) {
+    private void order(String host, Optional<String> diskProblem) {
         AcmeOrder order = new AcmeOrder(
                 context,
                 host,
                 state.ledger().host(host),
                 state.pendingKeys(),
                 state.certificates().certificate(host),
-                urgent);
+                diskProblem);
         running.put(host, workers.start(state.now(), task -> run(host, order, task)));
     }
 
     private void run(String host, AcmeOrder order, AcmeWorkers.BlockingTask task) {
         try {
-            IssuedCertificate certificate = order.run();
+            IssuedCertificate certificate = order.run(objection -> {
+                Optional<String> delay = workers.call(() -> objected(host, objection, task));
+                if (delay.isPresent()) {
+                    throw OrderFailure.local(delay.get());
+                }
+            });
             // Another load balancer may have taken over ordering certificates while this order ran. Keep our
             // certificate anyway, since it is perfectly valid.
             workers.events().execute(() -> {
@@ -198,6 +190,31 @@ final class CertificateOrders {
             workers.events()
                     .execute(() -> ended(host, task, () -> failed(host, OrderFailure.local("unexpected error: " + e))));
         }
+    }
+
+    /** Decides whether an order goes on despite an objection. Returns the text for the status if it has to wait. */
+    private Optional<String> objected(String host, Objection objection, AcmeWorkers.BlockingTask task) {
+        if (task.stopped()) {
+            return Optional.of(objection.explanation());
+        }
+        if (overruled.containsKey(host)) {
+            return Optional.empty();
+        }
+        Instant now = state.now();
+        OrderLedger ledger = state.ledger();
+        boolean nearEnd = state.certificates()
+                .certificate(host)
+                .filter(certificate -> RenewalSchedule.isNearEnd(certificate, now))
+                .isPresent();
+        // The delay counts from the start of the check, which has waited for minutes if a DNS record did not appear.
+        ledger.objected(host, nearEnd ? now : task.since().plus(Dispute.FIRST_DELAY), now);
+        if (!ledger.tryToOverrule(host, objection, state.hasCertificate(host), overruled.size(), now)) {
+            return Optional.of(ledger.dispute(host).explain(objection));
+        }
+        overruled.put(host, objection);
+        context.saveLedgerOf(host);
+        log.info("{}; asking the CA for {} anyway", OrderFailure.excerpt(objection.explanation()), host);
+        return Optional.empty();
     }
 
     private void ended(String host, AcmeWorkers.BlockingTask task, Runnable failed) {
@@ -236,15 +253,20 @@ final class CertificateOrders {
     }
 
     private void failed(String host, OrderFailure failure) {
-        state.ledger().failed(host, failure, state.now(), random.nextDouble());
+        Objection objection = overruled.remove(host);
+        if (objection == null) {
+            state.ledger().failed(host, failure, state.now(), random.nextDouble());
+        } else {
+            state.ledger().failedDespite(host, objection, failure, state.now(), random.nextDouble());
+        }
         context.saveLedgerOf(host);
         metrics.orderEnded(failure.kind() == OrderFailure.Kind.AUTHORITY ? AcmeMetrics.FAILED : AcmeMetrics.PUT_OFF);
         log.warn(
                 "cannot {} the certificate for {}: {}; next attempt at {}",
                 state.certificates().certificate(host).isPresent() ? "renew" : "order",
                 host,
-                failure.reason(),
-                state.ledger().nextAttempt(host, state.now()));
+                state.ledger().host(host).reason(),
+                state.nextAttempt(host, state.now()));
     }
 
     /**

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -145,14 +146,26 @@ final class CertificatePublisher {
     }
 
     private Optional<Problem> problem(String host) {
-        HostRecord record = state.ledger().host(host);
-        return record.reason().isEmpty()
+        String reason = reason(host);
+        return reason.isEmpty()
                 ? Optional.empty()
                 : Optional.of(AcmeProblem.ACME_ORDER_FAILED.about(
                         host,
-                        arg("error", record.reason()),
-                        arg(
-                                "time",
-                                state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS))));
+                        arg("error", reason),
+                        arg("time", state.nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS))));
+    }
+
+    /** Returns why a host's order has failed or has to wait, or an empty string. */
+    private String reason(String host) {
+        HostRecord record = state.ledger().host(host);
+        Instant now = state.now();
+        if (record.reason().isEmpty()
+                && !state.hasCertificate(host)
+                && record.isLostTooOften(now)
+                && state.nextAttempt(host, now).isAfter(now)) {
+            return "it has been lost several times this week, and the CA limits duplicates; check that "
+                    + settings.state() + " keeps its files across restarts";
+        }
+        return record.reason();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.platform.certificates.SealedBox;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.PeerState;
@@ -15,8 +16,11 @@ import io.scrimplb.membership.Member;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,13 +41,19 @@ final class CertificateSharing {
      *
      * @param authority the sender's CA
      * @param key the sender's public key, with which peers encrypt secrets; see {@link SealedBox#publicKey()}
+     * @param due the hosts for which the sender needs a new certificate. The leader may not serve them itself
      */
     record Hello(
-            String authority, String key, @Json.SkipInvalid Set<InetAddress> addresses) {
+            String authority,
+            String key,
+            @Json.SkipInvalid Set<InetAddress> addresses,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> due) {
         private static final int MAX_ADDRESSES = 32;
+        private static final int MAX_DUE = 100;
 
         Hello {
             addresses = addresses.stream().limit(MAX_ADDRESSES).collect(Collectors.toUnmodifiableSet());
+            due = due.stream().limit(MAX_DUE).filter(WantedCertificates::isIssuable).toList();
         }
     }
 
@@ -97,7 +107,6 @@ final class CertificateSharing {
     private final AcmeState state;
     private final String authority;
     private final Peers peers;
-    private final Roster roster;
     private final Worker worker;
     private final Supplier<Set<InetAddress>> ownAddresses;
     private final Runnable onChange;
@@ -121,7 +130,6 @@ final class CertificateSharing {
         this.state = state;
         this.authority = authority;
         this.peers = peers;
-        this.roster = roster;
         this.worker = worker;
         this.ownAddresses = ownAddresses;
         this.onChange = onChange;
@@ -170,7 +178,17 @@ final class CertificateSharing {
     }
 
     private Hello hello() {
-        return new Hello(authority, box.publicKey(), ownAddresses.get());
+        return new Hello(authority, box.publicKey(), ownAddresses.get(), dueHosts());
+    }
+
+    /** Returns the hosts that need a new certificate, beginning with those that have waited longest for an attempt. */
+    private List<String> dueHosts() {
+        Map<String, Instant> renewals = state.renewals();
+        Instant now = state.now();
+        return state.wanted().hosts().stream()
+                .filter(host -> !renewals.getOrDefault(host, now).isAfter(now))
+                .sorted(Comparator.comparing(host -> state.ledger().host(host).notBefore()))
+                .toList();
     }
 
     private Hello answerHello(Member from, Hello hello) {
@@ -190,6 +208,7 @@ final class CertificateSharing {
         }
         try {
             state.members().helloReceived(id, SealedBox.publicKey(hello.key()), hello.addresses());
+            state.members().setDueHosts(id, hello.due(), state.now());
             sendChallenges(id);
         } catch (GeneralSecurityException e) {
             log.warn("load balancer {} sent a key that cannot be used: {}", id, e.getMessage());
@@ -258,10 +277,5 @@ final class CertificateSharing {
         Set<InetAddress> all = new HashSet<>(ownAddresses.get());
         all.addAll(state.members().addresses());
         return all;
-    }
-
-    /** Returns whether a known load balancer is not in the cluster. May be called on any thread. */
-    boolean missesLoadBalancer() {
-        return !roster.away().isEmpty();
     }
 }

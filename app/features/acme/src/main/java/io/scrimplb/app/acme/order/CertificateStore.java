@@ -190,8 +190,16 @@ final class CertificateStore {
         return host.toLowerCase(Locale.ROOT).replace(WILDCARD, WILDCARD_ON_DISK) + ENDING;
     }
 
-    /** Tries again to write the certificates that could not be written. */
+    /** Tries again to write the certificates that could not be written, and those whose file has been deleted. */
     void saveAgain() {
+        try {
+            Set<String> files = Set.copyOf(directory.names(ENDING));
+            certificates.values().stream()
+                    .filter(certificate -> !files.contains(file(certificate.host())))
+                    .forEach(certificate -> unsaved.putIfAbsent(certificate.host(), "its file was deleted"));
+        } catch (IOException e) {
+            log.debug("cannot list {}: {}", directory.path(), IoErrorText.text(e));
+        }
         for (String host : List.copyOf(unsaved.keySet())) {
             IssuedCertificate certificate = certificates.get(host);
             if (certificate == null) {

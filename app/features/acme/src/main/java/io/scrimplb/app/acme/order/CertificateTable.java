@@ -123,6 +123,7 @@ record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
                         .apply(new OrderLedger.Part(
                                 OrderLedger.AllHosts.NONE,
                                 List.of(),
+                                List.of(),
                                 Map.of(host, state.ledger().host(host))));
         };
         return new Entry(entry.kind(), host, entry.version(), text);

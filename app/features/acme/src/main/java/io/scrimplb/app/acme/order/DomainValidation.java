@@ -5,9 +5,7 @@ import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Optional;
 import org.shredzone.acme4j.Authorization;
 import org.shredzone.acme4j.Status;
@@ -22,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proves control of a host to the CA (RFC 8555, 7.5.1). Validation is triggered only after all load balancers are
- * serving the challenge. Blocks.
+ * serving the challenge, or have had the time to. Blocks.
  */
 final class DomainValidation {
     private static final Logger log = LoggerFactory.getLogger(DomainValidation.class);
@@ -36,25 +34,14 @@ final class DomainValidation {
     private final AcmeSettings settings;
     private final String host;
     private final AcmeConfig.Challenge type;
-    private final Collection<InetAddress> resolved;
-    private final boolean urgent;
+    private final Objection.Handler objections;
 
-    /**
-     * @param resolved addresses of the host; empty if they were not checked
-     * @param urgent whether to ask the CA even if we expect the validation to fail
-     */
-    DomainValidation(
-            OrderContext context,
-            String host,
-            AcmeConfig.Challenge type,
-            Collection<InetAddress> resolved,
-            boolean urgent) {
-        this.urgent = urgent;
+    DomainValidation(OrderContext context, String host, AcmeConfig.Challenge type, Objection.Handler objections) {
         this.context = context;
         this.settings = context.settings();
         this.host = host;
         this.type = type;
-        this.resolved = resolved;
+        this.objections = objections;
     }
 
     /**
@@ -108,28 +95,10 @@ final class DomainValidation {
         Http01Challenge challenge = offered(authorization, Http01Challenge.class);
         SharedChallenge.Http shown = new SharedChallenge.Http(host, challenge.getToken(), challenge.getAuthorization());
         try {
-            context.show(shown, urgent);
-            if (settings.check() && !urgent) {
-                check(shown);
-            }
+            context.show(shown, CertificateSharing.SHOW_TIMEOUT);
             validate(authorization, challenge);
         } finally {
             context.hide(shown);
-        }
-    }
-
-    private void check(SharedChallenge.Http shown) throws OrderFailure, InterruptedException {
-        PreflightCheck.Result result = context.fetch(shown);
-        Optional<String> objection = PreflightCheck.objection(host, result, resolved, context.addresses());
-        if (objection.isPresent()) {
-            throw OrderFailure.local(objection.get());
-        }
-        if (result.outcome() == PreflightCheck.Outcome.NOBODY) {
-            log.warn(
-                    "http://{} cannot be reached from here ({}); ordering the certificate anyway, because a"
-                            + " machine behind NAT often cannot reach its own public address",
-                    host,
-                    result.detail());
         }
     }
 
@@ -137,7 +106,7 @@ final class DomainValidation {
         TlsAlpn01Challenge challenge = offered(authorization, TlsAlpn01Challenge.class);
         SharedChallenge.Alpn shown = SharedChallenge.Alpn.of(host, challenge.getAcmeValidation());
         try {
-            context.show(shown, urgent);
+            context.show(shown, CertificateSharing.SHOW_TIMEOUT);
             validate(authorization, challenge);
         } finally {
             context.hide(shown);
@@ -166,17 +135,11 @@ final class DomainValidation {
     }
 
     /** The record may be in place although we cannot confirm it. */
-    private void present(DnsSolver.Proof proof) throws IOException, InterruptedException {
+    private void present(DnsSolver.Proof proof) throws OrderFailure, InterruptedException {
         try {
             proof.present();
         } catch (IOException e) {
-            if (!urgent) {
-                throw e;
-            }
-            log.warn(
-                    "{}; asking the CA anyway, because the certificate of {} is near its end",
-                    OrderFailure.excerpt(String.valueOf(e.getMessage())),
-                    host);
+            objections.overrule(Objection.negative(String.valueOf(e.getMessage())));
         }
     }
 

@@ -46,7 +46,7 @@ record EarlyRenewals(AcmeState state, OrderContext context) {
         }
         state.ledger().requested(host, now);
         context.saveLedgerOf(host);
-        Instant next = state.ledger().nextAttempt(host, now);
+        Instant next = state.nextAttempt(host, now);
         return new RenewalReply(
                 Outcome.ACCEPTED,
                 next.isAfter(now)

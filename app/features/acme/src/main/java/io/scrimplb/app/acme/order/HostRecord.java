@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.io.Json;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * One host's order history in the {@link OrderLedger}. Immutable. A failure is <em>counted</em> if it counts toward the
@@ -17,12 +19,14 @@ import java.util.TreeSet;
  * @param updated when this record was written. In a merge, the newer record wins
  * @param failures the times of the counted failures in the last hour, oldest first
  * @param streak the number of failures since the last success
- * @param refusals the number of counted failures since the last success
+ * @param refusals the number of counted failures since the last success, except those of the {@code dispute}
  * @param notBefore the earliest time for the next attempt
  * @param limitedUntil when the CA's rate limit ends; never later than {@code notBefore}
  * @param reason why the last attempt failed, in one line; empty if it did not fail
  * @param order the URL of an order that can be resumed
  * @param window the renewal window suggested by the CA
+ * @param dispute the orders against our own check, if it has objected since the last success
+ * @param duplicates until when each recent certificate counts toward the CA's limit on duplicates, earliest first
  */
 @Json.EpochMillis
 @Json.EmptyIfMissing
@@ -35,24 +39,47 @@ record HostRecord(
         Instant limitedUntil,
         @JsonProperty("cause") String reason,
         Optional<String> order,
-        @JsonUnwrapped Optional<RenewalSchedule.Window> window) {
+        @JsonUnwrapped Optional<RenewalSchedule.Window> window,
+        Optional<Dispute> dispute,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Instant> duplicates) {
     /** The period in which Let's Encrypt allows {@value #MAX_FAILURES} failures per host. */
     static final Duration COUNTED = Duration.ofHours(1);
 
     static final int MAX_FAILURES = 5;
 
+    /** The period in which Let's Encrypt issues five certificates for the same host. */
+    private static final Duration DUPLICATES_COUNTED = Duration.ofDays(7);
+
+    /** How many of those five may be lost before we stop ordering. The fifth is left for an operator's request. */
+    private static final int MAX_DUPLICATES = 4;
+
     private static final int MAX_URL_CHARACTERS = 1_000;
 
     /** The record for a host without any previous orders. */
     static final HostRecord NEW = new HostRecord(
-            Instant.EPOCH, List.of(), 0, 0, Instant.EPOCH, Instant.EPOCH, "", Optional.empty(), Optional.empty());
+            Instant.EPOCH,
+            List.of(),
+            0,
+            0,
+            Instant.EPOCH,
+            Instant.EPOCH,
+            "",
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
 
     HostRecord {
-        failures = List.copyOf(failures.subList(Math.max(0, failures.size() - MAX_FAILURES), failures.size()));
+        failures = latest(failures, MAX_FAILURES);
+        duplicates = latest(duplicates, MAX_DUPLICATES);
         streak = OrderLedger.clampCount(streak);
         refusals = OrderLedger.clampCount(refusals);
         reason = OrderFailure.excerpt(reason);
         order = order.filter(url -> url.startsWith("http") && url.length() < MAX_URL_CHARACTERS);
+    }
+
+    private static List<Instant> latest(List<Instant> times, int most) {
+        return List.copyOf(times.subList(Math.max(0, times.size() - most), times.size()));
     }
 
     /**
@@ -60,11 +87,39 @@ record HostRecord(
      * #MAX_FAILURES} failures per hour.
      */
     Instant nextAttempt() {
-        if (failures.size() < MAX_FAILURES) {
-            return notBefore;
+        return later(notBefore, endOfFailureLimit());
+    }
+
+    /**
+     * Like {@link #nextAttempt}, for a host that has no certificate. A certificate that was lost is replaced at once,
+     * twice in a week. The third replacement waits for the cooldown, and the fourth until the week is over.
+     */
+    Instant nextAttemptWithoutCertificate(Instant now) {
+        if (streak == 0 && !isLostTooOften(now)) {
+            return endOfFailureLimit();
         }
-        Instant counted = failures.get(failures.size() - MAX_FAILURES).plus(COUNTED);
-        return counted.isAfter(notBefore) ? counted : notBefore;
+        boolean requested = window.filter(RenewalSchedule.Window::isRequested).isPresent();
+        return duplicates.size() < MAX_DUPLICATES || requested
+                ? nextAttempt()
+                : later(nextAttempt(), duplicates.get(0));
+    }
+
+    /** Returns whether the host has had so many certificates recently that a missing one is not replaced at once. */
+    boolean isLostTooOften(Instant now) {
+        return duplicates.stream().filter(now::isBefore).count() >= MAX_DUPLICATES - 1;
+    }
+
+    private Instant endOfFailureLimit() {
+        return failures.size() < MAX_FAILURES ? Instant.EPOCH : failures.get(0).plus(COUNTED);
+    }
+
+    private static Instant later(Instant first, Instant second) {
+        return first.isAfter(second) ? first : second;
+    }
+
+    /** Returns whether the CA would accept another order even if the next one failed. */
+    boolean hasFailureToSpare(Instant now) {
+        return counted(now).size() < MAX_FAILURES - 1;
     }
 
     /**
@@ -87,10 +142,28 @@ record HostRecord(
                 limitedUntil,
                 reason,
                 Optional.of(orderUrl),
-                window);
+                window,
+                dispute,
+                duplicates);
     }
 
-    HostRecord failed(OrderFailure failure, Instant nextTry, Instant now) {
+    HostRecord withDispute(Dispute changed, Instant now) {
+        return new HostRecord(
+                nextUpdate(now),
+                failures,
+                streak,
+                refusals,
+                notBefore,
+                limitedUntil,
+                reason,
+                order,
+                window,
+                Optional.of(changed),
+                duplicates);
+    }
+
+    /** @param disputed whether the order was placed against an objection */
+    HostRecord failed(OrderFailure failure, boolean disputed, Instant nextTry, Instant now) {
         List<Instant> counted = new ArrayList<>(counted(now));
         boolean refused = failure.kind() == OrderFailure.Kind.AUTHORITY;
         if (refused) {
@@ -100,23 +173,40 @@ record HostRecord(
                 nextUpdate(now),
                 counted,
                 streak + 1,
-                refused ? refusals + 1 : refusals,
+                refused && !disputed ? refusals + 1 : refusals,
                 nextTry,
                 failure.notBefore()
                         .map(asked -> asked.isBefore(nextTry) ? asked : nextTry)
                         .orElse(Instant.EPOCH),
                 failure.reason(),
                 failure.isResumable() ? order : Optional.empty(),
-                window);
+                window,
+                dispute,
+                duplicates);
     }
 
     /**
      * Returns the record after a successful order. Failures from the last hour are kept, because they still count
      * toward the CA's rate limit.
+     *
+     * @param lifetime the new certificate's lifetime. It is no duplicate of a certificate that has expired
      */
-    HostRecord succeeded(Instant backoffEnd, Instant now) {
+    HostRecord succeeded(Instant backoffEnd, Duration lifetime, Instant now) {
+        Instant countedUntil = now.plus(lifetime.compareTo(DUPLICATES_COUNTED) < 0 ? lifetime : DUPLICATES_COUNTED);
         return new HostRecord(
-                nextUpdate(now), counted(now), 0, 0, backoffEnd, Instant.EPOCH, "", Optional.empty(), Optional.empty());
+                nextUpdate(now),
+                counted(now),
+                0,
+                0,
+                backoffEnd,
+                Instant.EPOCH,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Stream.concat(duplicates.stream(), Stream.of(countedUntil))
+                        .sorted()
+                        .toList());
     }
 
     private List<Instant> counted(Instant now) {
@@ -133,7 +223,9 @@ record HostRecord(
                 limitedUntil,
                 reason,
                 order,
-                Optional.of(suggestion));
+                Optional.of(suggestion),
+                dispute,
+                duplicates);
     }
 
     /**
@@ -154,7 +246,9 @@ record HostRecord(
                 limitedUntil,
                 reason,
                 order,
-                Optional.of(RenewalSchedule.Window.requested(now)));
+                Optional.of(RenewalSchedule.Window.requested(now)),
+                dispute.map(Dispute::requested),
+                duplicates);
     }
 
     /**
@@ -174,6 +268,8 @@ record HostRecord(
                 later.limitedUntil,
                 later.reason,
                 later.order,
-                later.window);
+                later.window,
+                later.dispute,
+                later.duplicates);
     }
 }

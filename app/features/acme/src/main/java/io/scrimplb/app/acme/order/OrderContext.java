@@ -5,6 +5,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -16,6 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.shredzone.acme4j.exception.AcmeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives a certificate order access to the local ACME state and to the other load balancers. Thread-safe.
@@ -24,6 +27,7 @@ import org.shredzone.acme4j.exception.AcmeException;
  * their work to the event thread and wait, always with a timeout.
  */
 final class OrderContext {
+    private static final Logger log = LoggerFactory.getLogger(OrderContext.class);
 
     private final AcmeSettings settings;
     private final AcmeClient authority;
@@ -110,10 +114,9 @@ final class OrderContext {
     /**
      * Publishes a challenge and waits until all load balancers are serving it.
      *
-     * @param urgent whether to go on without the load balancers that do not confirm in time
-     * @throws OrderFailure if a load balancer does not confirm in time
+     * @return whether they have all confirmed that within {@code timeout}
      */
-    void show(SharedChallenge challenge, boolean urgent) throws OrderFailure, InterruptedException {
+    boolean show(SharedChallenge challenge, Duration timeout) throws InterruptedException {
         // Completes once all load balancers serve the challenge. If we stop waiting, we must cancel this future, or
         // ActiveChallenges keeps it in memory.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
@@ -126,14 +129,15 @@ final class OrderContext {
                 return added;
             });
             try {
-                everywhere.get(CertificateSharing.SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                everywhere.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                return true;
             } catch (TimeoutException | ExecutionException e) {
-                if (urgent) {
-                    return;
-                }
-                String who = workers.call(() -> state.challenges().missing(challenge, revision));
-                throw OrderFailure.local(who + " did not become ready to answer the CA's challenge within "
-                        + CertificateSharing.SHOW_TIMEOUT.toSeconds() + " s");
+                log.warn(
+                        "{} did not become ready to answer the challenge for {} within {} s; going on anyway",
+                        workers.call(() -> state.challenges().missing(challenge, revision)),
+                        challenge.host(),
+                        timeout.toSeconds());
+                return false;
             }
         } finally {
             everywhere.cancel(false);
@@ -152,11 +156,6 @@ final class OrderContext {
     /** Returns the permissions of a host's application, or empty if the host is no longer served. */
     Optional<Claims> rights(String host) throws InterruptedException {
         return workers.call(() -> publisher.rights(host));
-    }
-
-    /** Returns whether a load balancer is absent, so that {@link #addresses} is incomplete. */
-    boolean missesLoadBalancer() {
-        return sharing.missesLoadBalancer();
     }
 
     /** Returns all addresses of a host, or an empty collection if it cannot be resolved. */

@@ -117,6 +117,10 @@ final class OrderFailure extends Exception {
         return new OrderFailure(kind, reason, notBefore, true, resumable);
     }
 
+    OrderFailure withReason(String text) {
+        return new OrderFailure(kind, excerpt(text), notBefore, forAllHosts, resumable);
+    }
+
     /** Returns a copy that specifies whether the order can be resumed. */
     OrderFailure resumable(boolean can) {
         return new OrderFailure(kind, reason, notBefore, forAllHosts, can);

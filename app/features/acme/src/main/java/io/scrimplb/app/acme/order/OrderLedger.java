@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.io.Backoff;
@@ -22,10 +23,13 @@ import java.util.regex.Pattern;
  */
 final class OrderLedger {
     /**
-     * Maximum number of new orders in three hours. Let's Encrypt allows 300 per account, and the rest is left for other
-     * uses of the account.
+     * Maximum number of new orders in three hours. Let's Encrypt allows 300 per account. The other {@value
+     * Dispute#MAX_NEGATIVE} are for orders that fail as our own check predicted, so that these delay no other order.
      */
     static final int MAX_ORDERS = 250;
+
+    /** How many of the {@link #MAX_ORDERS} are left for renewals. */
+    static final int RESERVED_FOR_RENEWALS = 25;
 
     static final Duration ORDERS_COUNTED = Duration.ofHours(3);
 
@@ -161,12 +165,14 @@ final class OrderLedger {
      * milliseconds since 1970.
      *
      * @param orders the times of recent orders, which count toward the CA's rate limit
+     * @param wasted the times at which the CA refused recent orders that were placed against an {@link Objection}
      * @param hosts the history of each host, by host name
      */
     @Json.EpochMillis
     record Part(
             @JsonUnwrapped AllHosts all,
             List<Instant> orders,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Instant> wasted,
             @JsonProperty("names") @Json.SkipInvalid Map<String, HostRecord> hosts) {
         /**
          * Parses order history from a file or a peer, skipping invalid host names and records. Its size is not checked
@@ -176,12 +182,13 @@ final class OrderLedger {
             Part part = Json.read(json, Part.class);
             Map<String, HostRecord> hosts = new TreeMap<>(part.hosts());
             hosts.keySet().removeIf(host -> !WantedCertificates.isIssuable(host));
-            return new Part(part.all(), part.orders(), hosts);
+            return new Part(part.all(), part.orders(), part.wasted(), hosts);
         }
     }
 
     private final SortedMap<String, HostRecord> hosts = new TreeMap<>();
     private final TreeSet<Instant> orders = new TreeSet<>();
+    private final TreeSet<Instant> wasted = new TreeSet<>();
     private AllHosts all = AllHosts.NONE;
 
     /** Clamps a failure count to the valid range, since it may come from a file or a peer. */
@@ -196,7 +203,7 @@ final class OrderLedger {
 
     /** Returns the given host records together with the ledger's global data, for saving or sending. */
     Part part(Map<String, HostRecord> records) {
-        return new Part(all, List.copyOf(orders), new TreeMap<>(records));
+        return new Part(all, List.copyOf(orders), List.copyOf(wasted), new TreeMap<>(records));
     }
 
     HostRecord host(String host) {
@@ -212,14 +219,22 @@ final class OrderLedger {
         return all.lostAccounts().contains(account.shortName());
     }
 
-    /** Returns the earliest time for a host's next order. The time may be in the past. */
+    /** Returns the earliest time for the next attempt to renew a host's certificate. The time may be in the past. */
     Instant nextAttempt(String host, Instant now) {
-        Instant byHost = host(host).nextAttempt();
-        if (byHost.isAfter(now.plus(FUTURE))) {
-            byHost = now;
-        }
+        return nextAttempt(host, true, now);
+    }
+
+    /**
+     * Returns the earliest time for a host's next attempt. The time may be in the past.
+     *
+     * @param renewal whether the host has a certificate that has not expired
+     */
+    Instant nextAttempt(String host, boolean renewal, Instant now) {
+        Instant byRecord = renewal ? host(host).nextAttempt() : host(host).nextAttemptWithoutCertificate(now);
+        int maxOrders = renewal ? MAX_ORDERS : MAX_ORDERS - RESERVED_FOR_RENEWALS;
+        Instant byHost = byRecord.isAfter(now.plus(FUTURE)) ? now : byRecord;
         // Apply the limit on new orders, unless the host has an unfinished order that will be resumed.
-        Instant byOrders = host(host).order().isPresent() ? now : nextOrder(now);
+        Instant byOrders = host(host).order().isPresent() ? now : nextOrder(maxOrders, now);
         Instant at = byOrders.isAfter(byHost) ? byOrders : byHost;
         Instant forAll = pauseForAll(now);
         return forAll.isAfter(at) ? forAll : at;
@@ -233,21 +248,86 @@ final class OrderLedger {
         return all.notBefore().isAfter(now.plus(LONGEST_PAUSE_FOR_ALL)) ? Instant.EPOCH : all.notBefore();
     }
 
-    private Instant nextOrder(Instant now) {
+    private Instant nextOrder(int maxOrders, Instant now) {
         forgetOrders(now);
-        if (orders.size() < MAX_ORDERS) {
+        int limit = maxOrders + Math.min(wasted.size(), Dispute.MAX_NEGATIVE);
+        if (orders.size() < limit) {
             return now;
         }
-        return new ArrayList<>(orders).get(orders.size() - MAX_ORDERS).plus(ORDERS_COUNTED);
+        return new ArrayList<>(orders).get(orders.size() - limit).plus(ORDERS_COUNTED);
     }
 
     /** Records that an order was placed with the CA. */
     void ordered(String host, String orderUrl, Instant now) {
+        addDistinct(orders, now);
+        hosts.put(host, host(host).ordered(orderUrl, now));
+    }
+
+    private static void addDistinct(Set<Instant> times, Instant now) {
         Instant at = now;
-        while (!orders.add(at)) {
+        while (!times.add(at)) {
             at = at.plusMillis(1);
         }
-        hosts.put(host, host(host).ordered(orderUrl, now));
+    }
+
+    /**
+     * Records that our own check has objected to a host's order.
+     *
+     * @param firstNegative the earliest time for an order against a negative check, if this is the first objection
+     */
+    void objected(String host, Instant firstNegative, Instant now) {
+        if (host(host).dispute().isEmpty()) {
+            hosts.put(host, host(host).withDispute(Dispute.opened(firstNegative), now));
+        }
+    }
+
+    /**
+     * Decides whether a host's order goes on despite an objection, and records it if so.
+     *
+     * @param renewal whether the host has a certificate that has not expired
+     * @param underWay the number of running orders against an objection
+     */
+    boolean tryToOverrule(String host, Objection objection, boolean renewal, int underWay, Instant now) {
+        forgetOrders(now);
+        Dispute dispute = dispute(host);
+        if (!dispute.isDue(objection, now)
+                || !host(host).hasFailureToSpare(now)
+                || wasted.size() + underWay >= dispute.allowance(objection, renewal)) {
+            return false;
+        }
+        Instant retry = now.plus(pause(OrderFailure.Kind.AUTHORITY, 0, dispute.orders(), 0));
+        hosts.put(host, host(host).withDispute(dispute.ordered(retry), now));
+        return true;
+    }
+
+    Dispute dispute(String host) {
+        return host(host).dispute().orElse(Dispute.opened(Instant.EPOCH));
+    }
+
+    /**
+     * Records that an order against an objection has failed. That delays neither the host's next check nor any other
+     * host.
+     *
+     * @param chance a random number in [0, 1), used for jitter
+     */
+    void failedDespite(String host, Objection objection, OrderFailure failure, Instant now, double chance) {
+        if (failure.kind() == OrderFailure.Kind.AUTHORITY) {
+            addDistinct(wasted, now);
+        }
+        Dispute dispute = dispute(host).failed(objection, failure, now);
+        Instant nextCheck = now.plus(pause(OrderFailure.Kind.LOCAL, host(host).streak(), 0, chance));
+        hosts.put(
+                host,
+                host(host)
+                        .failed(failure.withReason(dispute.explain(objection)), true, obey(failure, nextCheck, now), now)
+                        .withDispute(dispute, now));
+    }
+
+    /** Returns the time of the next attempt: the planned time, unless the CA has named a later one. */
+    private static Instant obey(OrderFailure failure, Instant planned, Instant now) {
+        Instant asked = failure.notBefore().filter(planned::isBefore).orElse(planned);
+        Instant latest = now.plus(FUTURE);
+        return asked.isAfter(latest) ? latest : asked;
     }
 
     /**
@@ -258,12 +338,10 @@ final class OrderLedger {
     void failed(String host, OrderFailure failure, Instant now, double chance) {
         HostRecord before = host(host);
         Instant next = now.plus(pause(failure.kind(), before.streak(), before.refusals(), chance));
-        if (failure.notBefore().filter(next::isBefore).isPresent()) {
-            Instant asked = failure.notBefore().get();
-            Instant latest = now.plus(FUTURE);
-            next = asked.isAfter(latest) ? latest : asked;
+        if (failure.kind() == OrderFailure.Kind.LOCAL) {
+            next = dispute(host).nextCheck(next, now);
         }
-        hosts.put(host, before.failed(failure, next, now));
+        hosts.put(host, before.failed(failure, false, obey(failure, next, now), now));
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
@@ -276,14 +354,15 @@ final class OrderLedger {
     }
 
     /**
-     * Records that a certificate was issued. Further orders for {@code host} are blocked for one day or a tenth of the
-     * certificate's lifetime, whichever is shorter.
+     * Records that a certificate was issued. Its renewal is blocked for one day or a tenth of the certificate's
+     * lifetime, whichever is shorter.
      *
      * @param lifetime the new certificate's lifetime
      */
     void succeeded(String host, Duration lifetime, Instant now) {
         Duration tenth = lifetime.dividedBy(10);
-        hosts.put(host, host(host).succeeded(now.plus(tenth.compareTo(LONGEST_REST) < 0 ? tenth : LONGEST_REST), now));
+        Duration rest = tenth.compareTo(LONGEST_REST) < 0 ? tenth : LONGEST_REST;
+        hosts.put(host, host(host).succeeded(now.plus(rest), lifetime, now));
         all = all.recovered();
     }
 
@@ -325,12 +404,19 @@ final class OrderLedger {
                 changed = true;
             }
         }
-        for (Instant at : other.orders()) {
-            if (!at.isAfter(now.plus(ORDERS_COUNTED)) && orders.size() < 2 * MAX_ORDERS) {
-                changed |= orders.add(at);
+        changed |= mergeTimes(orders, other.orders(), now);
+        changed |= mergeTimes(wasted, other.wasted(), now);
+        forgetOrders(now);
+        return changed;
+    }
+
+    private static boolean mergeTimes(Set<Instant> times, List<Instant> others, Instant now) {
+        boolean changed = false;
+        for (Instant at : others) {
+            if (!at.isAfter(now.plus(ORDERS_COUNTED)) && times.size() < 2 * MAX_ORDERS) {
+                changed |= times.add(at);
             }
         }
-        forgetOrders(now);
         return changed;
     }
 
@@ -344,6 +430,7 @@ final class OrderLedger {
 
     private void forgetOrders(Instant now) {
         orders.headSet(now.minus(ORDERS_COUNTED), true).clear();
+        wasted.headSet(now.minus(ORDERS_COUNTED), true).clear();
     }
 
     /**

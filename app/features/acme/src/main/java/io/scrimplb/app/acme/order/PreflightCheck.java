@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.IpLiteral;
@@ -20,9 +21,10 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Checks that a host name points to this cluster before we order a certificate. This avoids failed validations, which
- * count toward the CA's rate limits. May block for several seconds. Thread-safe.
+ * count toward the CA's rate limits. The CA sees another network than we do, so the result is only an {@link
+ * Objection}. May block for several seconds. Thread-safe.
  *
- * <p>The HTTP check fetches the challenge, just as the CA will. The DNS check covers every address, because the CA may
+ * <p>The HTTP check fetches a challenge, just as the CA will. The DNS check covers every address, because the CA may
  * pick any. Each address must plausibly lead to a load balancer, either directly or through a CDN or NAT gateway.
  */
 final class PreflightCheck implements HostProbe {
@@ -43,6 +45,9 @@ final class PreflightCheck implements HostProbe {
      * @param detail a one-line explanation for the operator
      */
     record Result(Outcome outcome, String detail) {}
+
+    /** The type of challenge for an order, and what speaks against the order. */
+    record Advice(AcmeConfig.Challenge type, Optional<Objection> objection) {}
 
     /** How long our own request for the challenge URL waits for the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -111,6 +116,61 @@ final class PreflightCheck implements HostProbe {
     }
 
     /**
+     * Judges a host by its addresses and by our own request for a challenge.
+     *
+     * @param inTurn the type of challenge that is next, either HTTP-01 or TLS-ALPN-01
+     * @param resolved all addresses of the host
+     * @param own the addresses of all load balancers
+     * @param tried whether an order has already been placed against an objection
+     */
+    static Advice advise(
+            String host,
+            AcmeConfig.Challenge inTurn,
+            Result result,
+            Collection<InetAddress> resolved,
+            Set<InetAddress> own,
+            boolean tried) {
+        Optional<Objection> byAddresses = judgeAddresses(host, resolved, own);
+        if (byAddresses.isEmpty()) {
+            Optional<String> byRequest = objection(host, result, resolved, own);
+            if (inTurn == AcmeConfig.Challenge.HTTP_01) {
+                return new Advice(inTurn, byRequest.map(Objection::negative));
+            }
+            // Port 80 says nothing about port 443 of our own address. Behind NAT it says little, so we find out once.
+            return new Advice(
+                    inTurn, own.containsAll(resolved) ? Optional.empty() : byRequest.map(why -> new Objection(why, tried)));
+        }
+        String foreign = byAddresses.get().explanation();
+        if (result.outcome() == Outcome.OTHER) {
+            return new Advice(inTurn, Optional.of(Objection.negative(foreign)));
+        }
+        if (result.outcome() == Outcome.NOBODY || resolved.stream().anyMatch(own::contains)) {
+            return new Advice(inTurn, byAddresses);
+        }
+        // There may be a proxy in front of us. A TLS-ALPN-01 challenge cannot pass through one that terminates TLS.
+        if (result.outcome() == Outcome.UNKNOWN) {
+            String why = "we cannot tell whether http://" + host + " leads to the load balancers (" + result.detail() + ")";
+            return new Advice(AcmeConfig.Challenge.HTTP_01, Optional.of(Objection.inconclusive(why)));
+        }
+        return new Advice(
+                AcmeConfig.Challenge.HTTP_01,
+                mayBeProxied(resolved, own) ? Optional.empty() : Optional.of(Objection.inconclusive(foreign)));
+    }
+
+    /**
+     * Judges a host by its addresses alone. A foreign address beside one of ours is inconclusive: it may belong to a
+     * load balancer that is switched off, and the CA may pick ours. It picks the address family first, though.
+     */
+    static Optional<Objection> judgeAddresses(String host, Collection<InetAddress> resolved, Set<InetAddress> own) {
+        List<InetAddress> ours = resolved.stream().filter(own::contains).toList();
+        boolean besideOurs = !ours.isEmpty()
+                && resolved.stream()
+                        .filter(address -> isForeign(address, own))
+                        .allMatch(foreign -> ours.stream().anyMatch(address -> isSameFamily(address, foreign)));
+        return objection(host, resolved, own).map(why -> new Objection(why, !besideOurs));
+    }
+
+    /**
      * Checks whether the host's DNS addresses would make an order fail.
      *
      * @param resolved all addresses of the host
@@ -125,11 +185,9 @@ final class PreflightCheck implements HostProbe {
                 .filter(address -> isForeign(address, own))
                 .findFirst()
                 .map(foreign -> IpLiteral.parseHost(host).isPresent()
-                        ? host + " is not an address of a load balancer. If it is forwarded to one, set acme.check"
-                                + " to false"
+                        ? host + " is not an address of a load balancer"
                         : host + " resolves to " + foreign.getHostAddress()
-                                + ", which is not one of the load balancers; correct the DNS record. If that address belongs"
-                                + " to your proxy, set acme.check to false");
+                                + ", which is not one of the load balancers; check the DNS record");
     }
 
     /**
@@ -145,14 +203,12 @@ final class PreflightCheck implements HostProbe {
             case OURS, UNKNOWN -> Optional.empty();
             case OTHER ->
                 Optional.of("another server answers at http://" + host + " (" + result.detail()
-                        + "); point the domain to this load balancer, or set acme.check to false to order without"
-                        + " this check");
+                        + "); point the domain to this load balancer");
             // Our test request got no answer. Report this only if the domain points directly at our load balancers.
             // Behind a NAT, the public address may be unreachable for us but still work for the CA.
             case NOBODY ->
                 own.containsAll(resolved)
-                        ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
-                                + "; open the port, or set acme.check to false to order without this check")
+                        ? Optional.of("http://" + host + " cannot be reached: " + result.detail() + "; open the port")
                         : Optional.empty();
         };
     }

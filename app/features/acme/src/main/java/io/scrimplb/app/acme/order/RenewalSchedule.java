@@ -64,10 +64,10 @@ final class RenewalSchedule {
 
     /**
      * Returns the hosts whose certificates should be ordered now. Renewals come first, sorted by due date. New hosts
-     * come last, so that they cannot delay a renewal.
+     * follow, so that they cannot delay a renewal. Hosts to which our own check has objected come last, and take turns.
      *
      * @param wanted the hosts that need a certificate
-     * @param renewals the renewal time of each existing certificate, by host
+     * @param renewals the renewal time of each certificate that has not expired, by host
      * @param running the hosts with an order in progress on this load balancer
      */
     static List<String> due(
@@ -79,10 +79,16 @@ final class RenewalSchedule {
         return wanted.stream()
                 .filter(host -> !running.contains(host)
                         && !renewals.getOrDefault(host, Instant.EPOCH).isAfter(now)
-                        && !ledger.nextAttempt(host, now).isAfter(now))
-                .sorted(Comparator.comparing((String host) -> renewals.getOrDefault(host, Instant.MAX))
+                        && !ledger.nextAttempt(host, renewals.containsKey(host), now)
+                                .isAfter(now))
+                .sorted(Comparator.comparing((String host) -> turnInDispute(ledger.host(host)))
+                        .thenComparing(host -> renewals.getOrDefault(host, Instant.MAX))
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
+    }
+
+    private static Instant turnInDispute(HostRecord record) {
+        return record.dispute().isPresent() ? record.notBefore() : Instant.MIN;
     }
 
     /**

@@ -5,6 +5,7 @@
  * <ul>
  * <li>{@link WantedCertificates} selects the hosts from the applications' TLS routes. Clients cannot trigger an order.
  * <li>{@link RenewalSchedule} schedules renewals. {@link OrderLedger} schedules retries.
+ * <li>{@link PreflightCheck} may raise an {@link Objection}, which delays an order as {@link Dispute} specifies.
  * <li>{@link CertificateOrders} starts each {@link AcmeOrder}, on the oldest load balancer only.
  * <li>{@link ActiveChallenges} lets every load balancer answer challenges. {@link DnsSolver} creates DNS-01 records.
  * <li>{@link CertificateSharing} replicates the {@link CertificateTable}.

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +48,6 @@ class CertificateOrdersTest {
     });
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private AcmeState state;
-    private SimulatedNetwork network;
     private boolean checks;
 
     @AfterEach
@@ -83,18 +83,36 @@ class CertificateOrdersTest {
         }
     }
 
-    /** Our address is public, so the check takes the address of {@code localhost} for a stranger's. */
     @Test
-    void anUnknownAddressPreventsAnOrderOnlyWhileNoLoadBalancerIsAbsent() throws Exception {
+    void ordersAgainstANegativeCheckThatHangDelayNoOtherName() throws Exception {
+        try (SilentAuthority authority = new SilentAuthority()) {
+            checks = true;
+            CertificateOrders orders = orders(AcmeConfig.Challenge.TLS_ALPN_01, authority.directory());
+            SampleAuthority signer = new SampleAuthority();
+            TreeSet<String> hosts = new TreeSet<>();
+            for (int i = 0; i < CertificateOrders.AT_ONCE; i++) {
+                hosts.add("wrong" + i + ".example.com");
+                state.add(signer.issue(hosts.last(), now.minus(Duration.ofDays(89)), now.plusSeconds(60)));
+            }
+            hosts.add(HOST);
+            state.setWanted(new WantedCertificates(hosts, new TreeMap<>()));
+
+            await().until(() -> {
+                tick(orders);
+                return orderThreads.size() == hosts.size();
+            });
+        }
+    }
+
+    @Test
+    void anUnknownAddressOnlyDelaysAnOrder() throws Exception {
         try (SilentAuthority authority = new SilentAuthority()) {
             checks = true;
             CertificateOrders orders = orders(AcmeConfig.Challenge.TLS_ALPN_01, authority.directory(), "localhost");
             tick(orders);
             await().until(() -> reason("localhost").contains("not one of the load balancers"));
 
-            network.join("b", new Peers());
-            network.leave("b");
-            now = now.plusSeconds(3_600);
+            now = now.plusSeconds(600);
             tick(orders);
 
             authority.awaitCalls(1);
@@ -114,6 +132,19 @@ class CertificateOrdersTest {
             tick(orders);
 
             authority.awaitCalls(1);
+        }
+    }
+
+    /** Resolves only {@code localhost}. Our address is public, so the check takes its address for a stranger's. */
+    private static final class LocalhostOnly implements HostProbe {
+        @Override
+        public Collection<InetAddress> resolve(String host) {
+            return host.equals("localhost") ? List.of(InetAddress.getLoopbackAddress()) : List.of();
+        }
+
+        @Override
+        public PreflightCheck.Result fetch(SharedChallenge.Http challenge, int port) {
+            return new PreflightCheck.Result(PreflightCheck.Outcome.NOBODY, "no answer in time");
         }
     }
 
@@ -145,13 +176,12 @@ class CertificateOrdersTest {
         Set<InetAddress> own = Set.of(new InetSocketAddress("203.0.113.7", 0).getAddress());
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), () -> own, () -> {});
-        network = new SimulatedNetwork();
-        network.join("a", peers).watch(Runnable::run, sharing::updateView);
+        new SimulatedNetwork().join("a", peers).watch(Runnable::run, sharing::updateView);
         CertificatePublisher publisher =
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         return new CertificateOrders(
                 new OrderContext(
-                        settings, new AcmeClient(settings), new PreflightCheck(), state, sharing, publisher, workers),
+                        settings, new AcmeClient(settings), new LocalhostOnly(), state, sharing, publisher, workers),
                 state,
                 sharing,
                 publisher,

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -378,6 +380,24 @@ class CertificateSharingTest {
         }
         assertThat(a.state.certificates().all()).isEmpty();
         assertThat(a.state.challenges().specs()).isEmpty();
+    }
+
+    @Test
+    void theLeaderOrdersForAHostThatOnlyAnotherLoadBalancerServesWhileThatHostIsDue() {
+        String host = "own.example.com";
+        LoadBalancer leader = start();
+        pass(Duration.ofSeconds(1));
+        LoadBalancer other = start();
+        other.state.setWanted(new WantedCertificates(new TreeSet<>(Set.of(host)), new TreeMap<>()));
+
+        pass(Duration.ofSeconds(5));
+        assertThat(leader.state.hostsToOrder()).isEmpty();
+        pass(Duration.ofMinutes(1));
+        assertThat(leader.state.hostsToOrder()).containsExactly(host);
+
+        leader.issue(authority.issue(host, now(), now().plus(Duration.ofDays(90))));
+        pass(Duration.ofMinutes(1));
+        assertThat(leader.state.hostsToOrder()).isEmpty();
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -52,6 +53,19 @@ class OrderContextTest {
         assertThat(PreflightCheck.objection(
                         "www.example.com", List.of(InetAddress.getByName("203.0.113.9")), addresses))
                 .isPresent();
+    }
+
+    @Test
+    void aLoadBalancerThatDoesNotConfirmAChallengeDoesNotStopTheOrder() throws Exception {
+        AcmeState state = new AcmeState(new StateDirectory(directory), Clock.systemUTC());
+        Peers peers = new Peers();
+        CertificateSharing sharing = new CertificateSharing(
+                state, "authority", peers, Rosters.of(peers), workers.events(), Set::of, () -> {});
+        var challenge = new SharedChallenge.Http("www.example.com", "token", "token.thumbprint");
+
+        assertThat(context(state, sharing).show(challenge, Duration.ZERO)).isFalse();
+
+        assertThat(workers.call(() -> state.challenges().own().challenges())).containsExactly(challenge);
     }
 
     private OrderContext context(AcmeState state, CertificateSharing sharing) {

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -199,6 +200,46 @@ class OrderLedgerTest {
     }
 
     @Test
+    void theLastOrdersAreLeftForRenewals() {
+        OrderLedger ledger = new OrderLedger();
+        for (int i = 0; i < OrderLedger.MAX_ORDERS - OrderLedger.RESERVED_FOR_RENEWALS; i++) {
+            ledger.ordered("h" + i + ".example.com", "https://authority.example/" + i, now);
+        }
+
+        assertThat(ledger.nextAttempt(HOST, false, now)).isAfter(now);
+        assertThat(ledger.nextAttempt(HOST, true, now)).isEqualTo(now);
+    }
+
+    @Test
+    void hundredsOfWrongNamesAllGetTheirTurnAndLeaveEveryOrderToTheOthers() throws Exception {
+        OrderLedger ledger = new OrderLedger();
+        Objection objection = Objection.negative("the DNS record is wrong");
+        Set<String> asked = new HashSet<>();
+        // Even if the same hosts always come first, ten first orders fit into any three hours.
+        for (; now.isBefore(START.plus(Duration.ofDays(5))); now = now.plus(Duration.ofHours(1))) {
+            for (int i = 0; i < 400; i++) {
+                String host = "h" + i + ".example.com";
+                ledger.objected(host, now, now);
+                if (ledger.tryToOverrule(host, objection, i % 100 == 0, 0, now)) {
+                    ledger.ordered(host, "https://authority.example/" + i, now);
+                    ledger.failedDespite(host, objection, OrderFailure.authority("no"), now, 0);
+                    asked.add(host);
+                }
+            }
+            assertThat(ledger.contents().orders()).hasSizeLessThanOrEqualTo(Dispute.MAX_NEGATIVE);
+        }
+        assertThat(asked).hasSize(400);
+
+        ledger = restarted(ledger);
+        assertThat(ledger.contents().orders()).isNotEmpty();
+        for (int i = 0; i < OrderLedger.MAX_ORDERS; i++) {
+            String host = "right" + i + ".example.com";
+            assertThat(ledger.nextAttempt(host, now)).isEqualTo(now);
+            ledger.ordered(host, "https://authority.example/" + i, now);
+        }
+    }
+
+    @Test
     void theLedgerIsTheSameAfterARestart() throws Exception {
         OrderLedger ledger = new OrderLedger();
         ledger.ordered(HOST, "https://authority.example/7", now);
@@ -243,11 +284,14 @@ class OrderLedgerTest {
                 now.plus(Duration.ofDays(400)),
                 "x",
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
 
         ledger.merge(
                 new OrderLedger.Part(
                         new OrderLedger.AllHosts(now.plus(Duration.ofDays(400)), 3, 3, List.of()),
+                        List.of(now.plus(Duration.ofDays(400))),
                         List.of(now.plus(Duration.ofDays(400))),
                         Map.of(HOST, wrong)),
                 now);
