@@ -5,7 +5,9 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.shredzone.acme4j.exception.AcmeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives a certificate order access to the local ACME state and to the other load balancers. Thread-safe.
@@ -23,10 +27,11 @@ import org.shredzone.acme4j.exception.AcmeException;
  * their work to the event thread and wait, always with a timeout.
  */
 final class OrderContext {
+    private static final Logger log = LoggerFactory.getLogger(OrderContext.class);
 
     private final AcmeSettings settings;
     private final AcmeClient authority;
-    private final PreflightCheck check;
+    private final HostProbe probe;
     private final AcmeState state;
     private final CertificateSharing sharing;
     private final CertificatePublisher publisher;
@@ -36,14 +41,14 @@ final class OrderContext {
     OrderContext(
             AcmeSettings settings,
             AcmeClient authority,
-            PreflightCheck check,
+            HostProbe probe,
             AcmeState state,
             CertificateSharing sharing,
             CertificatePublisher publisher,
             AcmeWorkers workers) {
         this.settings = settings;
         this.authority = authority;
-        this.check = check;
+        this.probe = probe;
         this.state = state;
         this.sharing = sharing;
         this.publisher = publisher;
@@ -109,10 +114,9 @@ final class OrderContext {
     /**
      * Publishes a challenge and waits until all load balancers are serving it.
      *
-     * @param urgent whether to go on without the load balancers that do not confirm in time
-     * @throws OrderFailure if a load balancer does not confirm in time
+     * @return whether they have all confirmed that within {@code timeout}
      */
-    void show(SharedChallenge challenge, boolean urgent) throws OrderFailure, InterruptedException {
+    boolean show(SharedChallenge challenge, Duration timeout) throws InterruptedException {
         // Completes once all load balancers serve the challenge. If we stop waiting, we must cancel this future, or
         // ActiveChallenges keeps it in memory.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
@@ -125,14 +129,15 @@ final class OrderContext {
                 return added;
             });
             try {
-                everywhere.get(CertificateSharing.SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                everywhere.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                return true;
             } catch (TimeoutException | ExecutionException e) {
-                if (urgent) {
-                    return;
-                }
-                String who = workers.call(() -> state.challenges().missing(challenge, revision));
-                throw OrderFailure.local(who + " did not become ready to answer the CA's challenge within "
-                        + CertificateSharing.SHOW_TIMEOUT.toSeconds() + " s");
+                log.warn(
+                        "{} did not become ready to answer the challenge for {} within {} s; going on anyway",
+                        workers.call(() -> state.challenges().missing(challenge, revision)),
+                        challenge.host(),
+                        timeout.toSeconds());
+                return false;
             }
         } finally {
             everywhere.cancel(false);
@@ -153,9 +158,9 @@ final class OrderContext {
         return workers.call(() -> publisher.rights(host));
     }
 
-    /** Returns whether a load balancer is absent, so that {@link #addresses} is incomplete. */
-    boolean missesLoadBalancer() {
-        return sharing.missesLoadBalancer();
+    /** Returns all addresses of a host, or an empty collection if it cannot be resolved. */
+    Collection<InetAddress> resolve(String host) {
+        return probe.resolve(host);
     }
 
     /** Returns the addresses of all load balancers in the cluster. */
@@ -173,7 +178,7 @@ final class OrderContext {
                 workers.call(() -> List.copyOf(state.members().participants().keySet()));
         // Other load balancers refuse to fetch from an IP address on our behalf.
         if (others.isEmpty() || IpLiteral.parseHost(challenge.host()).isPresent()) {
-            return check.fetch(challenge, port);
+            return probe.fetch(challenge, port);
         }
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         var unchecked = new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");
