@@ -85,7 +85,7 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
                 directory);
         InstantSource source = () -> now;
         started.clear();
-        AcmeWorkers workers = new AcmeWorkers(this::worker);
+        AcmeWorkers workers = new AcmeWorkers(this::worker, NEVER);
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
         state.load();
         Peers peers = new Peers();
