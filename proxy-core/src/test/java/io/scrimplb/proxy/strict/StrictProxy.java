@@ -113,9 +113,10 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
             }
             if (played.script().equals(Script.answerAndClose(""))) {
                 // The request waits to learn whether its endpoint is being replaced.
+                endpoint.awaitHead();
                 await().pollInSameThread().until(() -> {
                     clock.advance(Duration.ofMillis(250));
-                    return !client.isSilent();
+                    return server().activeExchanges() == 0;
                 });
             }
             StringBuilder seen = new StringBuilder();
