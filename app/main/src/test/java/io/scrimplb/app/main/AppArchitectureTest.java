@@ -8,13 +8,16 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.testing.PackageTable;
+import io.scrimplb.testing.Part;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rules for all modules of {@code app}, and the order of the shared packages. Each feature module orders its packages in its own test. */
+@Tag(Part.SLOW)
 final class AppArchitectureTest {
     private static final PackageTable PACKAGES = new PackageTable(
             "io.scrimplb.app",

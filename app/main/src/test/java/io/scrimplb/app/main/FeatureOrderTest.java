@@ -20,6 +20,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.testing.Part;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each step lists the features that do something in it. After an intended change, run this test with {@code
  * -Dscrimp.write-recordings}.
  */
+@Tag(Part.SLOW)
 final class FeatureOrderTest {
     @TempDir
     Path directory;

@@ -22,6 +22,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
@@ -31,9 +32,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the {@link TableSimulation} against the tables whose entries live in the registry. */
+@Tag(Part.SLOW)
 final class RegistryTablesHistoryTest {
     private static final ClusterMark MARK = new ClusterMark("one", "0000", "0000");
 

@@ -1,11 +1,10 @@
 package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.platform.process.PatientWorker;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -15,6 +14,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,7 +75,8 @@ class SavedBackendsTest {
 
     /** One run of a load balancer. */
     private final class Run implements AutoCloseable {
-        private final SavedStates files = new SavedStates(new StateDirectory(state), PatientWorker::new);
+        private final ManualWorker worker = new ManualWorker();
+        private final SavedStates files = new SavedStates(new StateDirectory(state), name -> worker);
         private final SavedBackends saved;
 
         Run(String cluster, Clock clock) {
@@ -92,6 +94,12 @@ class SavedBackendsTest {
 
         void keep(List<SavedBackend> known) {
             saved.keep(known);
+        }
+
+        /** Lets enough time pass for the delay of a write and for one retry. */
+        void assertWritesWithoutClosing() {
+            worker.advance(Duration.ofSeconds(5));
+            assertThat(file()).exists();
         }
 
         @Override
@@ -117,8 +125,8 @@ class SavedBackendsTest {
         }
     }
 
-    private void awaitFile() {
-        await().until(() -> Files.exists(state.resolve("cluster/backends.json")));
+    private Path file() {
+        return state.resolve("cluster/backends.json");
     }
 
     @Test
@@ -188,6 +196,7 @@ class SavedBackendsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void membersWithJoinTokensTakeNoRoomFromTheOthers() {
         SavedBackend limited = backend(new Claims(List.of("*.example.com"), List.of(PortRange.of(8080))), 100);
         List<SavedBackend> many = new ArrayList<>(Collections.nCopies(2_000, limited));
@@ -195,7 +204,7 @@ class SavedBackendsTest {
         try (Run table = table("one", NOW)) {
             table.open();
             table.keep(many);
-            awaitFile();
+            table.assertWritesWithoutClosing();
         }
         assertThat(read("one", NOW)).hasSizeBetween(2, 2_000).contains(lastSeenNow(Claims.UNLIMITED));
     }
@@ -225,7 +234,7 @@ class SavedBackendsTest {
         try (Run table = new Run("one", clock)) {
             table.open();
             table.keep(List.of(backend(Claims.UNLIMITED)));
-            awaitFile();
+            table.assertWritesWithoutClosing();
         }
     }
 
@@ -237,15 +246,15 @@ class SavedBackendsTest {
             table.open();
             table.keep(List.of(backend(Claims.UNLIMITED)));
             before.close();
-            awaitFile();
+            table.assertWritesWithoutClosing();
         }
     }
 
     @Test
     void aDamagedFileIsIgnored() throws IOException {
         write(backend(Claims.UNLIMITED));
-        awaitFile();
-        Path file = state.resolve("cluster/backends.json");
+        Path file = file();
+        assertThat(file).exists();
         Files.writeString(file, Files.readString(file).substring(0, 200));
         assertThat(read("one", NOW)).isEmpty();
     }

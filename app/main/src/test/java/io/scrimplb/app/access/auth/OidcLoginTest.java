@@ -21,8 +21,10 @@ import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -41,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +58,7 @@ class OidcLoginTest {
     private static final String WIKI = "https://wiki.test/";
     private static final String CALLBACK = "https://wiki.test/.scrimp/login/sso/callback";
     private static final String LOGOUT = "https://wiki.test/.scrimp/login/sso/logout";
+    private static final String CLUSTER_SECRET = ClusterSecret.generate().reveal();
     private static final String SESSION = "__Host-scrimp_login.sso";
 
     private final TestProvider provider = new TestProvider(Clock.systemUTC());
@@ -97,7 +101,7 @@ class OidcLoginTest {
     private Path configure(String changing) throws IOException {
         String client = "'client-id': 'scrimp', 'client-secret': '" + TestProvider.SECRET + "'";
         String text = """
-                {'bind-address': '127.0.0.1', 'port': 0, 'admin-address': '127.0.0.1:0', 'cluster-secret': 'only for tests: 7f3k9q2m8x',
+                {'bind-address': '127.0.0.1', 'port': 0, 'admin-address': '127.0.0.1:0', 'cluster-secret': 'CLUSTER',
                  'load-balancer-config': {'state-dir': 'DIR/state', 'trusted-proxies': '127.0.0.1', 'plain-ports': [PORT],
                   'https-redirect-port': 'off', 'tls-chain-location': 'DIR/chain.pem', 'tls-key-location': 'DIR/key.pem',
                   'access-log': {'format': 'json', 'target': 'DIR/access.log'},
@@ -136,7 +140,8 @@ class OidcLoginTest {
                 .replace("BEHIND", URI.create(served.url()).getAuthority())
                 .replace("CLIENT", client)
                 .replace("CHANGING", changing)
-                .replace("DIR", directory.toString());
+                .replace("DIR", directory.toString())
+                .replace("CLUSTER", CLUSTER_SECRET);
         return Files.writeString(directory.resolve("lb.json"), text.replace('\'', '"'));
     }
 
@@ -541,6 +546,7 @@ class OidcLoginTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void sessionsGoOnWhileTheProviderIsAway() throws IOException {
         logIn(WIKI);
         provider.away = true;

@@ -12,6 +12,7 @@ import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -21,12 +22,14 @@ import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sessions, and the console at its domain, with load balancers in this JVM. */
+@Tag(Part.SLOW)
 final class ConsoleLoginTest {
     private static final String HOST = "console.a.test";
     private static final String SESSION = " /api/v1/session";

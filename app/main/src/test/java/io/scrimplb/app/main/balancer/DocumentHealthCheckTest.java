@@ -4,16 +4,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Health checks that are set through the API. The load balancer runs in this JVM. */
+@Tag(Part.SLOW)
 final class DocumentHealthCheckTest {
     private static final String CONFIG = " /api/v1/config/";
 

@@ -3,6 +3,7 @@ package io.scrimplb.app.main.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -12,6 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What the API says of UDP applications. The load balancer runs in this JVM. */
 @EnabledOnOs(OS.LINUX)
+@Tag(Part.SLOW)
 final class UdpApplicationTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 

@@ -62,6 +62,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
+@Tag(Part.SLOW)
 class ApplicationCommandsTest {
     private static final String HTTPS_NOTE =
             "to serve local names over HTTPS as well, run 'scrimp certs ca' on a load balancer";

@@ -3,10 +3,12 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.cli.AdminClient;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +72,7 @@ class PasswordsInTwoPlacesTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aChangedPasswordThatIsNotInForceIsReportedAndUnsetReturnsToIt() throws Exception {
         announce(ANNA);
         put(OVERRIDE, "'password': ['anna:%1$s', 'bob:%1$s'], 'replace': ['password']".formatted(HASH));

@@ -20,6 +20,7 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.CapturedLog;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -209,6 +211,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void whileAContainerEngineIsDownAClosedPathNamesItAsTheLikelyCause() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
@@ -233,6 +236,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anOlderContainerStaysOutAfterTheNewerOneIsDeletedAndEverythingRestarts() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         ScriptedEngine engine = new ScriptedEngine(directory);
@@ -277,6 +281,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void anOpenApplicationThatWasWaitingStillWaitsAfterARestart() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
@@ -335,6 +340,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aBackendReopensItsPathOnBothLoadBalancersButNotByRemovingIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Host host = new Host();
@@ -359,6 +365,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aLoadBalancerThatJoinsLaterKeepsThePathClosedAndOneThatMissedTheCommandReopensIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Path file = define(first.apps, PROTECTED);
@@ -377,6 +384,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aParentKeepsClosedWhatOnlyItsChildKnewToBeProtected() throws Exception {
         assumeModules(FLEET);
         Balancer parent = new Balancer("parent", "top");

@@ -16,6 +16,7 @@ import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.certificates.CertificateFile;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.testing.Part;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -32,12 +33,14 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares every record that a {@code config} package passes to {@link Values#to} with the keys of the configuration. The records are found in
  * the bytecode, so a new one is covered without being listed here.
  */
+@Tag(Part.SLOW)
 final class ConfigBindingTest {
     /** A scalar type reveals its Java class only by parsing a text. Add a text here if a new type accepts none of these. */
     private static final List<String> EXAMPLES = List.of(

@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.process.MainSources;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.Locale;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -136,6 +138,7 @@ final class DocumentationTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void everyQuotedLogLineIsOneThatTheProgramWrites() throws IOException {
         assumeModules(FILES, FLEET);
         String page = Files.readString(TROUBLESHOOTING);

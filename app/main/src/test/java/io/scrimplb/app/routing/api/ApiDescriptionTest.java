@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.platform.process.GeneratedPage;
+import io.scrimplb.testing.Part;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
@@ -13,8 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Part.SLOW)
 class ApiDescriptionTest {
     private static final Pattern ADDRESS = Pattern.compile("console +(http\\S+)");
 

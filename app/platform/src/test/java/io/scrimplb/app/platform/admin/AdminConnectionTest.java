@@ -44,14 +44,14 @@ class AdminConnectionTest {
         Connection(String client) {
             super(false, false);
             this.client = client;
-            // The first deadline starts with the registration.
-            freezeTime();
-            pipeline().addLast(pipeline);
             try {
                 register();
             } catch (Exception e) {
                 throw new IllegalStateException(e);
             }
+            // The first deadline starts when the handlers learn of the connection.
+            freezeTime();
+            pipeline().addLast(pipeline).fireChannelActive();
         }
 
         @Override

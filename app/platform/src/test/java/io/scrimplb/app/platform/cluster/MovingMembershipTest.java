@@ -14,6 +14,7 @@ import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Placement;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +25,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Part.SLOW)
 class MovingMembershipTest {
     private static final InetAddress NEXT = InetAddress.getLoopbackAddress();
 

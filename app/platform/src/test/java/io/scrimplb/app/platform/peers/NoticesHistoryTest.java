@@ -2,11 +2,14 @@ package io.scrimplb.app.platform.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Part.SLOW)
 final class NoticesHistoryTest {
     @Test
     void aNewKindOfReplicatedStateTakesUnderSixtyLines() throws IOException {

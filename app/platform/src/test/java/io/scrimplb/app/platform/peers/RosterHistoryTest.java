@@ -1,9 +1,12 @@
 package io.scrimplb.app.platform.peers;
 
+import io.scrimplb.testing.Part;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag(Part.SLOW)
 final class RosterHistoryTest {
     @Test
     void allLoadBalancersLearnWhoIsAwayDespiteFaults() {

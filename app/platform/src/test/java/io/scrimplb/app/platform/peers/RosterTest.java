@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class RosterTest {
@@ -169,6 +171,7 @@ final class RosterTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void theNumberOfEntriesIsLimited() {
         for (int i = 0; i < 2 * Roster.MAX_ENTRIES; i++) {
             var address = new InetSocketAddress("127.0.0.2", 1 + i);

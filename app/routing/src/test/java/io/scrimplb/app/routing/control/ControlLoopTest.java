@@ -198,6 +198,7 @@ class ControlLoopTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aChangeIsNotCompleteBeforeAnEarlierAnnouncementThatIsThrottled() throws Exception {
         start(this::record, Duration.ZERO, Duration.ofSeconds(5));
         loop.viewChanged(view(backend(1)));

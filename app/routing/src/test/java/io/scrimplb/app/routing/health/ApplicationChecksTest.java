@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,12 +19,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ApplicationChecksTest {
     @Test
+    @Tag(Part.SLOW)
     void applicationIsNotReadyWhenItEndsAndReadyWhenItIsBack() throws Exception {
         BlockingQueue<String> told = new LinkedBlockingQueue<>();
         Semaphore checked = new Semaphore(0);

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,11 +27,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Leases on load balancers that lose messages, restart, and have different clocks. */
+@Tag(Part.SLOW)
 class LeaseHistoryTest {
     private static final Duration LENGTH = Duration.ofSeconds(150);
 

@@ -282,7 +282,7 @@ class LeaseServiceTest {
         stop();
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("other", new Peers());
-        leases = service(network.join("own", new Peers()), new PatientWorker("leases"));
+        leases = service(network.join("own", new Peers()), Worker.named("leases"));
         AtomicInteger digests = new AtomicInteger();
         network.tap(message -> {
             // A mutual comparison greets the other load balancer, and is not a regular one.

@@ -22,6 +22,7 @@ import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.PassthroughSpec;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -32,6 +33,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -542,6 +544,7 @@ class GuardsTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aFullTableRefusesTheNewDefinitionAndKeepsTheOldGuards() {
         List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES)
                 .mapToObj(number -> "h" + number + ".test")

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,11 +35,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The planner's promises, checked after each event of generated histories. A failure names its seed. */
+@Tag(Part.SLOW)
 class PlannerPropertiesTest {
 
     private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(8, 40));

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,12 +15,14 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random histories of three load balancers with wrong clocks. Versions come, go and flap; each load balancer sees another part of them; messages
  * are lost; load balancers restart with or without their file.
  */
+@Tag(Part.SLOW)
 class RolloutSimulationTest {
     private static final int SEEDS = TestSize.of(60, 1_000);
     private static final int SECONDS = 120;

@@ -17,6 +17,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -253,6 +255,7 @@ class AnnouncementCodecTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void damagedDocumentYieldsOnlyValidApplications() throws Exception {
         String good = AnnouncementCodec.encode(everything()).text();
         Random random = new Random(42);

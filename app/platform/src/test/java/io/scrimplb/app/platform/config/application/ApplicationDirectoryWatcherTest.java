@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
 import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -132,6 +134,7 @@ class ApplicationDirectoryWatcherTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void followsADirectoryThatIsCreatedLaterAndReplaced() throws Exception {
         Path later = directory.resolve("apps.d");
         watch(later);

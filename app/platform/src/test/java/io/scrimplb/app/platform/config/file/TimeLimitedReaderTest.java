@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +62,7 @@ class TimeLimitedReaderTest {
 
     /** A file and a pipe replace each other, so that the one that was checked is often not the one that is opened. */
     @Test
+    @Tag(Part.SLOW)
     void givesUpOnAPipeThatReplacesAFile() throws Exception {
         Path pipe = pipe();
         Path other = directory.resolve("other.pipe");

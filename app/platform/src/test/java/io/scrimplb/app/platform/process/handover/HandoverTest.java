@@ -13,6 +13,7 @@ import io.scrimplb.io.Json;
 import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.socket.SocketApi;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -234,6 +236,7 @@ class HandoverTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aProcessCanBeReplacedAsSoonAsTheOneBeforeItHasEnded() {
         HandoverServer hanging = server;
         server = open(NEVER);

@@ -7,6 +7,7 @@ import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.PatientWorker;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +63,7 @@ final class SavedStateTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void aFileThatHangsHoldsUpNeitherOthersNorTheEnd() {
         CompletableFuture<String> hanging = new CompletableFuture<>();
         Function<String, Worker> workers = name -> name.equals("save-a") ? Worker.named(name) : new PatientWorker(name);

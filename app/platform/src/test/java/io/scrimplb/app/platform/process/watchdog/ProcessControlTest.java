@@ -3,9 +3,11 @@ package io.scrimplb.app.platform.process.watchdog;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ProcessControlTest {
@@ -31,6 +33,7 @@ class ProcessControlTest {
 
     /** For example a terminal after Ctrl-S. */
     @Test
+    @Tag(Part.SLOW)
     void theProcessEndsEvenIfNobodyReadsItsOutput() throws Exception {
         Process process = start(Blocked.class);
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Embedded stores in simulated time. */
+@Tag(Part.SLOW)
 final class StoreHistoryTest {
     private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");
 

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.SimulatedSite.Backend;
 import io.scrimplb.app.routing.rollout.service.SimulatedSite.Balancer;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * first one.
  */
 @Timeout(3_600)
+@Tag(Part.SLOW)
 class RolloutHistoryTest {
     private static final int STEPS = 14;
 
