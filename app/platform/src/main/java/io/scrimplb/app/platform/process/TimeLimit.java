@@ -34,7 +34,7 @@ public final class TimeLimit {
     public TimeLimit(Duration limit, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.leftNanos = Math.max(0, limit.toNanos());
-        this.partNanos = leftNanos / PARTS + 1;
+        this.partNanos = (leftNanos + PARTS - 1) / PARTS;
         this.countedUntilNanos = nanoTime.getAsLong();
     }
 
