@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.IntUnaryOperator;
@@ -139,7 +138,7 @@ public final class BoundedHttpClient {
                         new LimitedBody(limitBytes.applyAsInt(head.statusCode()), head.statusCode() >= 400),
                         body -> decoder.apply(head, body)));
         try {
-            return pending.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return TimeLimit.await(pending, timeout);
         } catch (TimeoutException e) {
             pending.cancel(true);
             throw new IOException("no response within " + timeout.toMillis() + " ms", e);

@@ -1,4 +1,4 @@
-/** I/O support shared by all modules: JSON, HTTP requests, IP addresses, hashes, error messages and untrusted text. */
+/** I/O support shared by all modules: JSON, HTTP requests, time limits, IP addresses, hashes, error messages and untrusted text. */
 @NullMarked
 package io.scrimplb.io;
 

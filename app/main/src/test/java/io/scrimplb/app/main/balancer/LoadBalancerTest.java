@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.config.Overrides;
-import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
@@ -62,7 +61,7 @@ final class LoadBalancerTest {
                  "load-balancer-config": {"state-dir": "%s",
                    "dns": {"zone": "lb.test", "address": "127.0.0.1:%d", "name-servers": ["ns.test"]}}}""".formatted(
                         ports.get("cluster"), ports.get("admin"), directory.resolve("state"), ports.get("dns")));
-        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
+        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         return LoadBalancer.start(config, new ListenDefaults(HERE, 0, 0));
     }

@@ -26,7 +26,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.platform.admin.AdminHandler.Admission;
-import io.scrimplb.app.platform.process.TimeLimit;
+import io.scrimplb.io.TimeLimit;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.time.Duration;

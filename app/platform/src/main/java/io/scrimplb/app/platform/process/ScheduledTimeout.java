@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.process;
 
+import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 
 /** Implements {@link Worker#afterTimeout}. Thread-safe. */

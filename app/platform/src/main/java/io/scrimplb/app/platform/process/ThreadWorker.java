@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.process;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.scrimplb.io.FailureLog;
+import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;

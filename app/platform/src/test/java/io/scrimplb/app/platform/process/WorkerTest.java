@@ -107,4 +107,20 @@ final class WorkerTest {
         interrupted.await();
         await().until(() -> !hasThread());
     }
+
+    @Test
+    void aTimeoutRunsOnTimeUnlessItIsCancelled() {
+        Duration time = Duration.ofSeconds(2);
+        ManualWorker manual = new ManualWorker();
+        List<String> expired = new ArrayList<>();
+        manual.afterTimeout(time, () -> expired.add("kept"));
+        Worker.Scheduled cancelled = manual.afterTimeout(time, () -> expired.add("cancelled"));
+
+        manual.advance(time.minusNanos(1));
+        assertThat(expired).isEmpty();
+        cancelled.cancel();
+
+        assertThat(manual.isIdleAfter(Duration.ofNanos(1))).isTrue();
+        assertThat(expired).containsExactly("kept");
+    }
 }

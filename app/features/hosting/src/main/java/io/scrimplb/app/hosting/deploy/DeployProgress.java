@@ -1,9 +1,9 @@
 package io.scrimplb.app.hosting.deploy;
 
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
-import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.config.file;
 
-import io.scrimplb.app.platform.process.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

@@ -1,12 +1,10 @@
-package io.scrimplb.app.platform.process;
+package io.scrimplb.io;
 
 import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -47,25 +45,10 @@ final class TimeLimitTest {
     void aFutureIsAwaitedUntilTheLimit() throws Exception {
         Duration moment = Duration.ofMillis(1);
 
-        assertThat(TimeLimit.await(Worker.callOnce("test", () -> 1), NEVER)).isEqualTo(1);
+        assertThat(TimeLimit.await(CompletableFuture.supplyAsync(() -> 1), NEVER)).isEqualTo(1);
         assertThatThrownBy(() -> TimeLimit.await(new CompletableFuture<>(), moment))
                 .isInstanceOf(TimeoutException.class);
         assertThat(TimeLimit.awaitOrElse(new CompletableFuture<>(), moment, "late"))
                 .isEqualTo("late");
-    }
-
-    @Test
-    void aTimeoutOnAWorkerRunsOnTimeUnlessItIsCancelled() {
-        ManualWorker worker = new ManualWorker();
-        List<String> expired = new ArrayList<>();
-        worker.afterTimeout(TIME, () -> expired.add("kept"));
-        Worker.Scheduled cancelled = worker.afterTimeout(TIME, () -> expired.add("cancelled"));
-
-        worker.advance(TIME.minusNanos(1));
-        assertThat(expired).isEmpty();
-        cancelled.cancel();
-
-        assertThat(worker.isIdleAfter(Duration.ofNanos(1))).isTrue();
-        assertThat(expired).containsExactly("kept");
     }
 }

@@ -1,4 +1,4 @@
-package io.scrimplb.app.platform.process;
+package io.scrimplb.io;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
