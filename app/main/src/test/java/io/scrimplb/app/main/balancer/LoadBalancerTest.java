@@ -8,13 +8,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.platform.config.Overrides;
-import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -27,11 +27,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag(Part.SLOW)
 final class LoadBalancerTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
@@ -59,7 +61,7 @@ final class LoadBalancerTest {
                  "load-balancer-config": {"state-dir": "%s",
                    "dns": {"zone": "lb.test", "address": "127.0.0.1:%d", "name-servers": ["ns.test"]}}}""".formatted(
                         ports.get("cluster"), ports.get("admin"), directory.resolve("state"), ports.get("dns")));
-        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
+        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         return LoadBalancer.start(config, new ListenDefaults(HERE, 0, 0));
     }

@@ -1,4 +1,4 @@
-package io.scrimplb.app.platform.process;
+package io.scrimplb.io;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +34,7 @@ public final class TimeLimit {
     public TimeLimit(Duration limit, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.leftNanos = Math.max(0, limit.toNanos());
-        this.partNanos = leftNanos / PARTS + 1;
+        this.partNanos = (leftNanos + PARTS - 1) / PARTS;
         this.countedUntilNanos = nanoTime.getAsLong();
     }
 
