@@ -84,6 +84,29 @@ public final class HostAddresses {
                 .anyMatch(family -> defaultRoute(family).filter(address::equals).isPresent());
     }
 
+    /**
+     * Returns the addresses at which other hosts could reach this one, among those that the resolver {@code ipv4},
+     * {@code ipv6} or {@code interface:NAME} chooses from. Returns an empty list for other resolvers.
+     */
+    public static List<InetAddress> candidatesOf(String resolver) {
+        return all().stream()
+                .filter(address -> switch (resolver) {
+                    case "ipv4" -> address instanceof Inet4Address && isForOthers(address);
+                    case "ipv6" -> address instanceof Inet6Address && isForOthers(address);
+                    default -> publishable(address) && resolver.equals("interface:" + interfaceOf(address));
+                })
+                .toList();
+    }
+
+    private static String interfaceOf(InetAddress address) {
+        try {
+            NetworkInterface found = NetworkInterface.getByInetAddress(address);
+            return found == null ? "" : found.getName();
+        } catch (SocketException e) {
+            return "";
+        }
+    }
+
     static InetAddress auto() throws AddressException {
         return defaultRoute(StandardProtocolFamily.INET)
                 .or(() -> defaultRoute(StandardProtocolFamily.INET6).filter(HostAddresses::publishable))

@@ -28,8 +28,8 @@ class DualStackIT {
 
     /** A cluster without a secret never listens on a public address. */
     @ParameterizedTest
-    @CsvSource({"fd77::, fd77:", "2001:db8::, 10.77.0.1"})
-    void theLoadBalancerListensOnWhatItPublishes(String network, String published) throws Exception {
+    @CsvSource({"fd77::, fd77:", "2001:db8::, 10.77.0.1", "2001:db8:: fd77::, fd77:"})
+    void theLoadBalancerListensOnWhatItPublishes(String networks, String published) throws Exception {
         Fabric fabric = rig.closing(Fabric.createOrSkip());
         Path seeds = directory.resolve("seeds.json");
         Path file = Files.writeString(directory.resolve("scrimp.json"), """
@@ -40,7 +40,9 @@ class DualStackIT {
             int number = hosts.indexOf(host) + 1;
             fabric.server(host, number);
             fabric.output(host, "ip", "-6", "address", "flush", "dev", "eth0", "scope", "global");
-            fabric.output(host, "ip", "address", "add", network + number + "/64", "dev", "eth0", "nodad");
+            for (String network : networks.split(" ", -1)) {
+                fabric.output(host, "ip", "address", "add", network + number + "/64", "dev", "eth0", "nodad");
+            }
         }
         List<String> server = new ArrayList<>(fabric.on("web"));
         server.addAll(

@@ -18,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +58,16 @@ public record ClusterAddress(
         InetAddress bind;
         if (!config.secured()) {
             bind = configured == null || configured.isAnyLocalAddress() ? privateAddress(resolver, role) : configured;
+            if (!bind.equals(configured)
+                    && followsResolver(resolver, role)
+                    && readsInterfaces(resolver)
+                    && privateAddressOf(resolver).isEmpty()) {
+                log.warn(
+                        "resolver {} finds no private address, so the cluster uses {}; a public address needs a"
+                                + " cluster-secret",
+                        resolver,
+                        bind.getHostAddress());
+            }
         } else {
             boolean everywhere = configured == null || configured.isAnyLocalAddress();
             if (everywhere && advertise == null) {
@@ -103,15 +114,25 @@ public record ClusterAddress(
         }
     }
 
-    /**
-     * Returns the address to bind in a cluster without a secret. A load balancer takes the one that its resolver would
-     * publish, if that is a private address of this host.
-     */
+    /** Returns the address to bind in a cluster without a secret. A load balancer follows its resolver if it can. */
     private static InetAddress privateAddress(String resolver, Role role) {
-        boolean chooses = !resolver.equals("auto") && (readsInterfaces(resolver) || resolver.startsWith("static:"));
-        return (chooses && role == Role.LOAD_BALANCER ? find(resolver) : Optional.<InetAddress>empty())
-                .filter(address -> PrivateAddresses.isPrivate(address) && HostAddresses.has(address))
+        return (followsResolver(resolver, role) ? privateAddressOf(resolver) : Optional.<InetAddress>empty())
                 .orElseGet(PrivateAddresses::firstPrivate);
+    }
+
+    private static boolean followsResolver(String resolver, Role role) {
+        return role == Role.LOAD_BALANCER
+                && !resolver.equals("auto")
+                && (readsInterfaces(resolver) || resolver.startsWith("static:"));
+    }
+
+    /** A resolver may prefer a public address. We then take a private one of the same IP version or interface. */
+    private static Optional<InetAddress> privateAddressOf(String resolver) {
+        return Stream.concat(
+                        find(resolver).filter(HostAddresses::has).stream(),
+                        HostAddresses.candidatesOf(resolver).stream())
+                .filter(PrivateAddresses::isPrivate)
+                .findFirst();
     }
 
     /**

@@ -45,7 +45,8 @@ public final class ScrimpSchema {
                     + " generated its own secret listens only on loopback until you create an invitation or a join token,"
                     + " or set provider, resolver, advertise-address or advertise-port. If the cluster has no"
                     + " secret, public addresses are not allowed, so the default (and 0.0.0.0) means the machine's"
-                    + " first private address, or loopback if it has none.");
+                    + " first private address, or loopback if it has none. A load balancer prefers a private address of"
+                    + " the IP version or interface that its 'resolver' names.");
     static final Key<Integer> PORT = Key.of(
             "port",
             NetworkTypes.BIND_PORT,

@@ -24,7 +24,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance on {host}.",
-            "If the application runs in a container, start the container. If you removed the"
+            "If the application runs in a container, start or unpause it. If you removed the"
                     + " application from that machine on purpose, do nothing; this problem clears within"
                     + " ten minutes.")),
     MACHINE_AWAY(error(

@@ -87,7 +87,7 @@ record ContainerService(ContainerWatcher watcher, Supplier<String> description, 
                 .thenApply(all -> all.stream()
                         .filter(json -> !json.isMissingNode())
                         .map(json -> Container.of(json, Set.of()))
-                        .filter(container -> container.state() != Container.State.STOPPED)
+                        .filter(container -> container.state().runs())
                         .map(Container::id)
                         .toList());
     }

@@ -38,7 +38,7 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
                 .collect(Collectors.groupingBy(
                         Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
         List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
-                .filter(container -> container.state() != Container.State.STOPPED)
+                .filter(container -> container.state().runs())
                 .sorted(Comparator.comparing(Container::name))
                 .map(container -> new Running(
                         container.name(),

@@ -96,6 +96,12 @@ public enum HostingProblem implements ProblemCode {
                     "The container {container} (application {application}) is not running on {machine}.",
                     "Start the container. If it exited unexpectedly, check its log.")
             .withCondition(Problem.DOWN)),
+    CONTAINER_PAUSED(error(
+                    "docker",
+                    "A container on {machine} is not running",
+                    "The container {container} (application {application}) is paused on {machine}.",
+                    "Run 'docker unpause {container}' there, or the same command of Podman.")
+            .withCondition(Problem.DOWN)),
     CONTAINER_MISSING(error(
                     "docker",
                     "A container on {machine} does not exist",

@@ -118,7 +118,7 @@ final class ContainerTable {
         }
 
         boolean isUp() {
-            return container.state() != State.STOPPED && signalled == null && !outdated;
+            return container.state().runs() && signalled == null && !outdated;
         }
 
         /** Returns the container's address, or empty if it is not ready for requests. */
@@ -208,13 +208,13 @@ final class ContainerTable {
         if (!sameRun || before.state() != container.state()) {
             entry.since = now;
         }
-        if (!sameRun || container.state() == State.STOPPED) {
+        if (!sameRun || !container.state().runs()) {
             entry.signalled = null;
         }
         // Forget the container's addresses if it has restarted, stopped, left a network or changed its published ports.
         // Joining another network leaves them valid.
         if (!sameRun
-                || container.state() == State.STOPPED
+                || !container.state().runs()
                 || !container
                         .networking()
                         .networks()
@@ -252,7 +252,7 @@ final class ContainerTable {
             return entry.labels;
         }
         return entries.values().stream()
-                .filter(other -> other.container.state() != State.STOPPED
+                .filter(other -> other.container.state().runs()
                         && other.image.failure().isEmpty())
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
@@ -493,7 +493,8 @@ final class ContainerTable {
         Map<String, List<String>> containers = new HashMap<>();
         byApplication.forEach((name, replicas) -> {
             boolean sleeps = replicas.stream().anyMatch(Entry::maySleep);
-            if (!sleeps) {
+            // A request wakes a stopped container, but the engine refuses to start a paused one.
+            if (!sleeps || replicas.get(replicas.size() - 1).container.state() == State.PAUSED) {
                 stopped(name, replicas, now).ifPresent(problems::add);
             }
             containers.put(
@@ -569,21 +570,25 @@ final class ContainerTable {
     }
 
     /**
-     * Returns a problem if all of an application's containers are stopped. A brief stop is ignored, since it may be a
-     * restart. The problem names the newest container.
+     * Returns a problem if all of an application's containers are stopped or paused. A brief stop is ignored, since it
+     * may be a restart. The problem names the newest container.
      */
     private static Optional<Problem> stopped(String name, List<Entry> replicas, Instant now) {
         Entry newest = null;
         for (Entry entry : replicas) {
-            if (entry.container.state() != State.STOPPED || now.isBefore(entry.since.plus(SILENT))) {
+            if (entry.container.state().runs() || now.isBefore(entry.since.plus(SILENT))) {
                 return Optional.empty();
             }
             newest = entry;
         }
-        return newest == null
-                ? Optional.empty()
-                : Optional.of(HostingProblem.CONTAINER_STOPPED.of(
-                        arg("container", UntrustedText.printable(newest.container.name())), arg("application", name)));
+        if (newest == null) {
+            return Optional.empty();
+        }
+        HostingProblem code = newest.container.state() == State.PAUSED
+                ? HostingProblem.CONTAINER_PAUSED
+                : HostingProblem.CONTAINER_STOPPED;
+        return Optional.of(
+                code.of(arg("container", UntrustedText.printable(newest.container.name())), arg("application", name)));
     }
 
     private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {

@@ -245,7 +245,7 @@ public final class ContainerWatcher implements AutoCloseable {
         return definition.namesContainer()
                 && containers.stream()
                         .noneMatch(container -> container.name().equals(definition.endpointName())
-                                && container.state() != Container.State.STOPPED);
+                                && container.state().runs());
     }
 
     /** Schedules an immediate inspection of the given containers. */
@@ -440,7 +440,7 @@ public final class ContainerWatcher implements AutoCloseable {
         list.forEach(summary -> running.put(summary.id(), summary.state().equals("running")));
         for (Container known : table.containers()) {
             Boolean runs = running.remove(known.id());
-            boolean same = runs != null && runs == (known.state() != Container.State.STOPPED);
+            boolean same = runs != null && runs == known.state().runs();
             if (!listed || !same || known.state() == Container.State.STARTING) {
                 toInspect.add(known.id());
             }

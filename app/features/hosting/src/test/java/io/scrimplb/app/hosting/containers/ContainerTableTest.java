@@ -236,6 +236,22 @@ final class ContainerTableTest {
     }
 
     @Test
+    void theHintForAPausedContainerIsToUnpauseIt() {
+        run("shop", DOMAIN);
+        var paused = container("shop", "172.17.0.2", 80, DOMAIN);
+        paused.withObject("/State").put("Status", "paused");
+        table.put(Container.of(paused, Set.of()), Image.NONE, now);
+
+        assertThat(after(ContainerTable.SILENT)).containsExactly("shop?");
+        assertThat(table.result(now, connected).problems())
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.sentence()).contains("is paused", "docker unpause shop"));
+
+        run("shop", DOMAIN);
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
     void everyContainerIsReportedWithItsOriginWhateverTheOthersClaim() {
         long start = now.toEpochMilli();
         run("web-1", service("blog", "web", DOMAIN, ALLOW));

@@ -55,8 +55,14 @@ public record Container(
         /** The container is running, but its health check has not passed yet. */
         STARTING,
         UNHEALTHY,
-        /** The container is stopped, stopping or paused, or has never been started. */
-        STOPPED
+        PAUSED,
+        /** The container is stopped or stopping, or has never been started. */
+        STOPPED;
+
+        /** Returns whether the container's processes run, whatever their health. */
+        public boolean runs() {
+            return this != PAUSED && this != STOPPED;
+        }
     }
 
     /**
@@ -150,7 +156,7 @@ public record Container(
 
     private static State state(RunState state) {
         if (!state.status().equals("running")) {
-            return State.STOPPED;
+            return state.status().equals("paused") ? State.PAUSED : State.STOPPED;
         }
         return switch (state.health().map(Health::status).orElse("")) {
             case "starting" -> State.STARTING;
