@@ -16,10 +16,12 @@ import io.scrimplb.membership.MembershipEvents;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -34,7 +36,7 @@ public final class FeatureContext {
     private final List<Supplier<List<Problem>>> problemSources = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
-    private final List<Function<String, CompletableFuture<Boolean>>> sharedTables = new CopyOnWriteArrayList<>();
+    private final Map<String, ProtectionTable> protectionTables = new ConcurrentHashMap<>();
     private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
     private final FailureLog eventFailures = new FailureLog("cluster events");
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
@@ -120,18 +122,32 @@ public final class FeatureContext {
         addReadinessCheck(check);
     }
 
-    /** Registers a table that clients wait for; see {@link #hasSavedStateOf}. */
-    public void addSharedTable(Function<String, CompletableFuture<Boolean>> hasSavedEntriesOf) {
-        sharedTables.add(hasSavedEntriesOf);
+    /** A replicated table that decides who may see something. */
+    @FunctionalInterface
+    public interface ProtectionTable {
+        /**
+         * Tells whether the entries that a peer had at the given time are on our disk, and starts fetching them if not.
+         *
+         * @param peer the peer's member ID
+         * @param millis a value of {@code Worker.millis()}
+         */
+        CompletableFuture<Boolean> hasSavedEntriesOf(String peer, long millis);
     }
 
-    /** Tells whether all tables that clients wait for have fetched and saved the entries of the peer with this member ID. */
-    public CompletableFuture<Boolean> hasSavedStateOf(String peer) {
-        return sharedTables.stream()
-                .map(table -> table.apply(peer))
-                .reduce(
-                        CompletableFuture.completedFuture(true),
-                        (all, next) -> all.thenCombine(next, Boolean::logicalAnd));
+    /** Registers a table without which an invited load balancer serves nothing. */
+    public void addProtectionTable(String name, ProtectionTable table) {
+        protectionTables.put(name, table);
+    }
+
+    /** Returns the sorted names of the tables for which {@link ProtectionTable#hasSavedEntriesOf} is false. */
+    public CompletableFuture<List<String>> missingProtectionOf(String peer, long millis) {
+        Map<String, CompletableFuture<Boolean>> saved = new TreeMap<>();
+        protectionTables.forEach((name, table) -> saved.put(name, table.hasSavedEntriesOf(peer, millis)));
+        return CompletableFuture.allOf(saved.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> saved.entrySet().stream()
+                        .filter(table -> !table.getValue().join())
+                        .map(Map.Entry::getKey)
+                        .toList());
     }
 
     /** Returns whether all checks registered with {@link #addCatchUpCheck} pass. */

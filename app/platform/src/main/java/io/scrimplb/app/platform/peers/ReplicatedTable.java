@@ -62,18 +62,30 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Starts replicating. After the process starts or resumes from a pause, the load balancer stays unready until
-     * {@link #isCaughtUp} returns true.
+     * Starts replicating a table that decides who may see something. It delays readiness as described for {@link
+     * #openForReadiness}. In addition, an invited load balancer serves nothing until it has saved the table once.
+     */
+    public void open(FeatureContext context, String notReadyReason) {
+        context.addProtectionTable(definition.name(), this::hasSavedEntriesOf);
+        openForReadiness(context, notReadyReason);
+    }
+
+    /**
+     * Starts replicating a table on which no protection depends. After the process starts or resumes from a pause, the
+     * load balancer stays unready until {@link #isCaughtUp} returns true.
      *
      * @param notReadyReason what the readiness check reports in the meantime
      */
-    public void open(FeatureContext context, String notReadyReason) {
+    public void openForReadiness(FeatureContext context, String notReadyReason) {
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(notReadyReason));
-        context.addSharedTable(peer -> worker.submit(() -> stateOf(peer) == PeerState.FETCHED
+        open(new TableExchange.Readiness(context::isCaughtUp, roster));
+    }
+
+    private CompletableFuture<Boolean> hasSavedEntriesOf(String peer, long millis) {
+        return worker.submit(() -> exchange.fetchAsOf(peer, millis)
                         ? storage.saved().thenApply(Optional::isEmpty)
                         : CompletableFuture.completedFuture(false))
-                .thenCompose(saved -> saved));
-        open(new TableExchange.Readiness(context::isCaughtUp, roster));
+                .thenCompose(saved -> saved);
     }
 
     private void open(TableExchange.@Nullable Readiness readiness) {

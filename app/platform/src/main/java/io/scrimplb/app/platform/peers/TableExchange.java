@@ -51,6 +51,10 @@ final class TableExchange<V> {
     private static final int ATTEMPTS = 20;
 
     private static final Duration MAX_RESEND_INTERVAL = Duration.ofMillis(500);
+
+    /** How soon a failed first comparison with a peer is repeated. */
+    private static final Duration RETRY = Duration.ofSeconds(1);
+
     private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Logger log = LoggerFactory.getLogger(TableExchange.class);
@@ -215,6 +219,21 @@ final class TableExchange<V> {
         return silent.contains(peer) ? PeerState.SILENT : PeerState.FETCHING;
     }
 
+    /**
+     * Returns whether we have all entries that a peer had at the given time, and starts fetching them if not. Must be
+     * called on the worker.
+     *
+     * @param millis a value of {@link Worker#millis}
+     */
+    boolean fetchAsOf(String peer, long millis) {
+        Comparison last = completed.get(peer);
+        if (last != null && last.startMillis >= millis) {
+            return true;
+        }
+        others.stream().filter(other -> other.id().equals(peer)).forEach(this::compareWith);
+        return false;
+    }
+
     void onComparisonEnd(Runnable listener) {
         comparisonListener = listener;
     }
@@ -308,8 +327,12 @@ final class TableExchange<V> {
     }
 
     private void repair() {
-        others.stream().filter(peer -> silent.contains(peer.id())).forEach(this::compareWith);
+        askSilentPeers();
         useSnapshot(this::offer);
+    }
+
+    private void askSilentPeers() {
+        others.stream().filter(peer -> silent.contains(peer.id())).forEach(this::compareWith);
     }
 
     private void offer(TableSnapshot<V> snapshot) {
@@ -592,7 +615,11 @@ final class TableExchange<V> {
         private void end() {
             running.remove(peer.id());
             if (!completed.containsKey(peer.id())) {
-                silent.add(peer.id());
+                boolean isFirstFailure = silent.add(peer.id());
+                // A peer that stays silent may lack an optional table. The regular repair is enough for that case.
+                if (isFirstFailure || readiness != null) {
+                    worker.after(RETRY, TableExchange.this::askSilentPeers);
+                }
             }
             stopWaitingFor(peer);
             Runnable listener = comparisonListener;

@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The costs and limits of a {@link ReplicatedTable}. {@link TableSimulation} checks its behaviour under faults. */
 final class TableExchangeTest {
@@ -165,6 +166,22 @@ final class TableExchangeTest {
         target.inForce.complete(null);
         fleet.run(0);
         assertThat(target.table.isCaughtUp()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {6_000, 60_000})
+    void aFirstExchangeThatTimesOutIsRepeatedWithinSeconds(int silenceMillis) {
+        definition = definition.withInterval(Duration.ofMinutes(10));
+        start(a).rows.merge(rows(1));
+        fleet.network.lose(message -> message.topic().startsWith("rows"));
+        Copy target = start(b);
+        fleet.run(silenceMillis);
+        assertThat(target.received).isEmpty();
+
+        fleet.network.lose(message -> false);
+        fleet.run(2_000);
+
+        assertThat(target.received).isEqualTo(rows(1));
     }
 
     @ParameterizedTest

@@ -287,7 +287,14 @@ public final class BalancerCore {
                 away,
                 guards,
                 new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
-                new FirstCatchUp(identity, state, control, registry, peers),
+                new FirstCatchUp(
+                        identity.name(),
+                        identity.wasInvited(),
+                        state,
+                        control,
+                        registry,
+                        peers,
+                        Worker.named("first-catch-up")),
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
         add(new ClosedRouteResource(this::closedRoutes));

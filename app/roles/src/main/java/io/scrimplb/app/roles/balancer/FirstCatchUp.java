@@ -3,7 +3,6 @@ package io.scrimplb.app.roles.balancer;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Codec;
@@ -24,10 +23,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps all routes of an invited load balancer closed until it has the shared state of its cluster on disk. Before that, it
- * cannot know which applications are protected. A file in the state directory makes the wait outlast a restart.
+ * Keeps all routes of an invited load balancer closed until it has its cluster's {@linkplain
+ * FeatureContext.ProtectionTable protection tables} on disk. Before that, it cannot know who may see an application. A file in the state directory makes the wait outlast a restart.
  * Thread-safe.
  */
 final class FirstCatchUp implements Feature {
@@ -44,13 +46,23 @@ final class FirstCatchUp implements Feature {
     /** Joining and catching up usually take less time than this, so no problem is reported earlier. */
     private static final Duration USUAL_WAIT = Duration.ofSeconds(5);
 
-    private final ClusterIdentity identity;
+    private final String name;
+    private final boolean invited;
     private final StateDirectory directory;
     private final ControlLoop control;
     private final Registry registry;
     private final Peers peers;
-    private final Worker worker = Worker.named("first-catch-up");
+    private final Worker worker;
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
+
+    /** When each peer first said that it had caught up, by ID. What we fetched from it earlier may be incomplete. */
+    private final Map<String, Long> caughtUpSince = new ConcurrentHashMap<>();
+
+    /** The IDs of the peers that have not caught up either. */
+    private final Set<String> newcomers = ConcurrentHashMap.newKeySet();
+
+    /** What the problem names as missing. */
+    private volatile String missing = "an answer";
 
     /** Whether the routes are still closed. */
     private volatile boolean waiting;
@@ -58,9 +70,21 @@ final class FirstCatchUp implements Feature {
     /** Whether the wait has become long enough to be reported. */
     private volatile boolean overdue;
 
-    /** @param registry used directly only by {@link #open}, which runs before the control thread starts */
-    FirstCatchUp(ClusterIdentity identity, StateDirectory state, ControlLoop control, Registry registry, Peers peers) {
-        this.identity = identity;
+    /**
+     * @param name the name of this load balancer
+     * @param registry used directly only by {@link #open}, which runs before the control thread starts
+     */
+    FirstCatchUp(
+            String name,
+            boolean invited,
+            StateDirectory state,
+            ControlLoop control,
+            Registry registry,
+            Peers peers,
+            Worker worker) {
+        this.name = name;
+        this.invited = invited;
+        this.worker = worker;
         this.directory = state.below(SavedStates.DIRECTORY);
         this.control = control;
         this.registry = registry;
@@ -72,7 +96,7 @@ final class FirstCatchUp implements Feature {
         Path marker = directory.path().resolve(MARKER);
         // Every load balancer that has run in this cluster has saved a roster.
         boolean neverJoined = Files.notExists(marker.resolveSibling(Roster.FILE));
-        if (identity.wasInvited() && neverJoined) {
+        if (invited && neverJoined) {
             try {
                 directory.write(MARKER, "");
             } catch (IOException e) {
@@ -81,32 +105,44 @@ final class FirstCatchUp implements Feature {
                         marker + " cannot be written: " + IoErrorText.text(e) + "; repair the state directory");
             }
         }
-        waiting = identity.wasInvited() && Files.exists(marker);
+        waiting = invited && Files.exists(marker);
         peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting);
         if (waiting) {
             registry.setCaughtUp(false);
-            Problem problem = RoutingProblem.NEVER_CAUGHT_UP.about(identity.name(), arg("file", marker));
-            context.addProblems(
-                    () -> waiting && overdue ? control.status().registry().withClosedApplications(problem) : List.of());
+            context.addProblems(() ->
+                    waiting && overdue ? control.status().registry().withClosedApplications(problem(marker)) : List.of());
             context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
             worker.after(USUAL_WAIT, () -> overdue = true);
             worker.execute(() -> polls = worker.repeat(POLL, () -> askPeers(context)));
         }
     }
 
+    private Problem problem(Path marker) {
+        if (newcomers.containsAll(peers.otherIds())) {
+            return RoutingProblem.NEVER_CAUGHT_UP.about(name, arg("file", marker));
+        }
+        return RoutingProblem.CATCH_UP_UNFINISHED.about(name, arg("missing", missing), arg("file", marker));
+    }
+
     private void askPeers(FeatureContext context) {
         var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
                 .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
                     if (caughtUp) {
+                        newcomers.remove(peer);
                         checkSavedStateOf(peer, context);
+                    } else {
+                        newcomers.add(peer);
                     }
                 }));
     }
 
     private void checkSavedStateOf(String peer, FeatureContext context) {
-        var unused = context.hasSavedStateOf(peer).thenAccept(saved -> {
-            if (saved) {
+        long since = caughtUpSince.computeIfAbsent(peer, first -> worker.millis());
+        var unused = context.missingProtectionOf(peer, since).thenAccept(tables -> {
+            if (tables.isEmpty()) {
                 worker.execute(this::finish);
+            } else {
+                missing = "'" + String.join("', '", tables) + "'";
             }
         });
     }

@@ -286,8 +286,16 @@ public enum RoutingProblem implements ProblemCode {
             "The load balancer {name} answers every request with 503",
             "It has never received the shared settings of its cluster, so it does not know which applications have"
                     + " a password.",
-            "Let it reach the cluster port of another load balancer. To start alone, without the passwords and"
+            "Let it reach the cluster port of a load balancer that has them. To start alone, without the passwords and"
                     + " other settings from the console, delete {file} and restart it.")),
+    CATCH_UP_UNFINISHED(error(
+            "load balancer",
+            "The load balancer {name} answers every request with 503",
+            "It is connected to another load balancer, but has not received and saved all settings that protect"
+                    + " applications. It is waiting for {missing}, and keeps asking.",
+            "If this lasts, check that neither machine is overloaded, that both have the same 'store' setting, and"
+                    + " that {name} can write to its state directory. To serve without the missing settings, delete"
+                    + " {file} and restart it.")),
     CLOSED_WITH_BALANCER(error(
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",

@@ -125,7 +125,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         // Run viewChanged directly on the cluster thread instead of queuing it. This ensures that we learn of a new
         // member before its announcement of applications is processed.
         peers.watch(Runnable::run, this::viewChanged);
-        table.open(context, NOT_READY);
+        table.openForReadiness(context, NOT_READY);
         // Report ready only after the control thread has applied the peers' rollout state to the routes.
         context.addCatchUpCheck(() -> awaitingPeers && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }

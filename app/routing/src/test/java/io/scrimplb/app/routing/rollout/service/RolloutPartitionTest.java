@@ -97,6 +97,19 @@ class RolloutPartitionTest {
     }
 
     @Test
+    void anInvitedLoadBalancerNeedsNoRolloutsToKnowWhatIsProtected() {
+        fleet.network.lose(message -> message.topic().startsWith("rollout"));
+        c.wipe();
+        c.start();
+        fleet.run(5_000);
+
+        var missing = site.at(c).context.missingProtectionOf(a.process().id, 0);
+        fleet.run(100);
+
+        assertThat(missing).isCompletedWithValue(List.of());
+    }
+
+    @Test
     void aLoadBalancerNoticesItsOwnPauseWhateverItsStoreSays() {
         decide(a, RolloutAction.PROMOTE);
         c.pause(9_000);

@@ -1,0 +1,124 @@
+package io.scrimplb.app.roles.balancer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
+import io.scrimplb.app.platform.peers.SimulatedNetwork.Message;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TestCluster;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** A founder and two invited load balancers in simulated time, with one table on which protection depends. */
+class FirstCatchUpTest {
+    private record Password(String application) {}
+
+    private static final TableDefinition<Password> PASSWORDS = TableDefinition.of(
+                    "passwords", Password.class, Password::application)
+            .withInterval(Duration.ofMinutes(10));
+
+    private final Map<Host, FeatureContext> contexts = new HashMap<>();
+    private final Map<Host, MapStorage<Password>> passwords = new HashMap<>();
+    private final SimulatedFleet fleet = new SimulatedFleet(1, 3, this::open);
+    private final Host founder = fleet.hosts.get(0);
+    private final Host invited = fleet.hosts.get(1);
+    private final Host alsoInvited = fleet.hosts.get(2);
+
+    private void open(SimulatedFleet.Process process) {
+        var context = new FeatureContext();
+        var storage = new MapStorage<>(PASSWORDS, (first, second) -> first, process.files.file("passwords", ""), 10);
+        new ReplicatedTable<>(PASSWORDS, storage, process.peers, process.roster, process.worker())
+                .open(context, "waiting");
+        var registry = new Registry("lb", TestCluster.policy(List.of()), process.clock, TestCluster.NO_CERTIFICATES);
+        var control = new ControlLoop(registry, spec -> List.of(), ControlLoop.Timing.defaults(), process.clock);
+        boolean isInvited = !process.host.equals(founder);
+        try {
+            new FirstCatchUp("lb", isInvited, process.state, control, registry, process.peers, process.worker())
+                    .open(context);
+        } catch (StartException e) {
+            throw new IllegalStateException(e);
+        }
+        if (!isInvited) {
+            storage.merge(List.of(new Password("blog")));
+        }
+        contexts.put(process.host, context);
+        passwords.put(process.host, storage);
+    }
+
+    private boolean serves(Host host) {
+        return contexts.get(host).isCaughtUp();
+    }
+
+    private String problems(Host host) {
+        return contexts.get(host).problems().stream().map(Problem::sentence).collect(Collectors.joining());
+    }
+
+    private static boolean isAboutPasswords(Message message) {
+        return message.topic().startsWith("passwords");
+    }
+
+    @Test
+    void itIsClosedWhileATableIsMissingAndOpensSecondsAfterThePeerAnswersAgain() {
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        founder.start();
+        invited.start();
+        fleet.run(30_000);
+        assertThat(serves(invited)).isFalse();
+
+        fleet.network.lose(message -> false);
+        fleet.run(2_000);
+
+        assertThat(serves(invited)).isTrue();
+        assertThat(passwords.get(invited).get("blog")).isPresent();
+        assertThat(problems(invited)).isEmpty();
+    }
+
+    @Test
+    void theClusterPortIsBlamedOnlyWhileNoLoadBalancerWithTheSettingsIsConnected() {
+        invited.start();
+        alsoInvited.start();
+        fleet.run(10_000);
+        assertThat(problems(invited)).contains("cluster port");
+
+        fleet.network.lose(message -> isAboutPasswords(message) || message.topic().startsWith("caught-up"));
+        founder.start();
+        fleet.run(10_000);
+        assertThat(problems(invited)).contains("waiting for an answer").doesNotContain("cluster port");
+
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        fleet.run(10_000);
+        assertThat(problems(invited)).contains("'passwords'").doesNotContain("cluster port");
+    }
+
+    @Test
+    void whatItFetchedFromAPeerBeforeThatPeerCaughtUpDoesNotCount() {
+        invited.start();
+        alsoInvited.start();
+        fleet.run(2_000);
+        String id = invited.process().id;
+        fleet.network.lose(message -> isAboutPasswords(message) && message.to().equals(id));
+        founder.start();
+        fleet.run(20_000);
+        assertThat(serves(alsoInvited)).isTrue();
+        assertThat(serves(invited)).isFalse();
+
+        founder.kill();
+        fleet.network.lose(message -> false);
+        fleet.run(10_000);
+
+        assertThat(serves(invited)).isTrue();
+        assertThat(passwords.get(invited).get("blog")).isPresent();
+    }
+}
