@@ -89,6 +89,7 @@ public final class ProxyEngine implements ProxyServer {
     private volatile Map<String, InetSocketAddress> boundAddresses = Map.of();
     private volatile long swaps;
     private boolean closed;
+    private boolean refusesClients;
 
     // The inputs of the current snapshot. Guarded by this.
     private ProxySpec spec = ProxySpec.empty();
@@ -185,6 +186,9 @@ public final class ProxyEngine implements ProxyServer {
                 .filter(name -> !staying.contains(name))
                 .toList());
         opening.forEach((listener, handle) -> {
+            if (refusesClients && !handle.forParents()) {
+                return;
+            }
             SpecProblem problem = listeners.open(listener, handle);
             if (problem != null) {
                 problems.add(problem);
@@ -446,6 +450,14 @@ public final class ProxyEngine implements ProxyServer {
      */
     public synchronized void pauseAccepting() {
         listeners.pause();
+    }
+
+    /**
+     * Sets whether {@link #apply} leaves the ports for clients closed, so that the kernel refuses their connections. The
+     * ports for parents open in any case, because the parents are told of them at once.
+     */
+    public synchronized void setRefusingClients(boolean refuses) {
+        refusesClients = refuses;
     }
 
     /** Starts accepting connections after {@link #pauseAccepting}. May be called repeatedly. */

@@ -84,7 +84,7 @@ public final class LoadBalancer implements RunningRole {
      * @param handedOver the sockets and other state of the old process. This method takes ownership of the file
      *     descriptors, and closes them even if startup fails
      * @param replacing false if there is no old process, and any sockets come from {@link ListenDefaults#openEarly}
-     * @param warmUp runs after the ports are opened and before the load balancer becomes ready
+     * @param warmUp runs after the first routes are applied and before the load balancer becomes ready
      */
     public static LoadBalancer start(
             LoadedConfig loaded,

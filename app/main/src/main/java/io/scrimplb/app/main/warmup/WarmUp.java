@@ -105,7 +105,7 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the request path after the ports are opened and before the load balancer becomes ready. Blocks for at
+     * Warms up the request path after the routes are applied and before the load balancer becomes ready. Blocks for at
      * most the time limit plus one garbage collection. Failures are ignored.
      *
      * <p>The warm-up ends as soon as a client arrives, because it would take the processor from that client.

@@ -11,6 +11,7 @@ import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -94,6 +95,21 @@ class ListenFirstIT {
         assertThat(process.awaitExit()).isEqualTo(4);
         assertThatThrownBy(client::receive).hasMessageContaining("reset");
         assertThatThrownBy(() -> send("open.test")).isInstanceOf(ConnectException.class);
+    }
+
+    @Test
+    void aLoadBalancerThatKnowsAnotherRefusesClientsUntilItCanAnswerThem() throws Exception {
+        Rosters.save(directory.resolve("state"), "STOPPED");
+        engine.run(container("open", "127.0.0.1", application("open"), "scrimp.domains=open.test"));
+        Scrimp process;
+
+        synchronized (engine) {
+            process = startUntilItAsksTheEngine();
+            assertThatThrownBy(() -> send("open.test")).isInstanceOf(ConnectException.class);
+        }
+
+        machine.admin().awaitStarted(process);
+        assertThat(send("open.test").receive().body()).isEqualTo("open");
     }
 
     private Scrimp startUntilItAsksTheEngine() throws IOException {

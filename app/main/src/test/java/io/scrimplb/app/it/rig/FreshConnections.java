@@ -1,6 +1,7 @@
 package io.scrimplb.app.it.rig;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -65,6 +66,11 @@ public final class FreshConnections implements AutoCloseable {
 
     public long answered() {
         return answered.get();
+    }
+
+    /** The longest time from connecting to the end of an answer. */
+    public Duration slowest() {
+        return Duration.ofNanos(slowestNanos.get());
     }
 
     public List<String> failures() {

@@ -11,10 +11,13 @@ import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.handover.HandoverState;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,10 +28,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LoadBalancerTest {
@@ -53,14 +58,17 @@ final class LoadBalancerTest {
     }
 
     private LoadBalancer start() throws Exception {
+        return LoadBalancer.start(config(), new ListenDefaults(HERE, 0, 0));
+    }
+
+    private LoadedConfig config() throws Exception {
         Path file = Files.writeString(directory.resolve("lb.json"), """
                 {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",
                  "load-balancer-config": {"state-dir": "%s",
                    "dns": {"zone": "lb.test", "address": "127.0.0.1:%d", "name-servers": ["ns.test"]}}}""".formatted(
                         ports.get("cluster"), ports.get("admin"), directory.resolve("state"), ports.get("dns")));
-        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
-        return LoadBalancer.start(config, new ListenDefaults(HERE, 0, 0));
     }
 
     private void assertNoThreadIsLeft() {
@@ -95,5 +103,33 @@ final class LoadBalancerTest {
             new Socket(HERE, balancer.listeners().get("0").getPort()).close();
         }
         assertNoThreadIsLeft();
+    }
+
+    /** The warm-up is the last step before the load balancer can answer. A forgotten peer cannot serve its clients. */
+    @ParameterizedTest
+    @CsvSource({"ACTIVE, false", "STOPPED, false", "FORGOTTEN, true"})
+    void onlyALoneLoadBalancerTakesConnectionsBeforeItsStartHasEnded(String peer, boolean early) throws Exception {
+        Rosters.save(directory.resolve("state"), peer);
+        int port = RefusingAddress.portForLater();
+        var connectedEarly = new AtomicBoolean();
+
+        try (LoadBalancer balancer = LoadBalancer.start(
+                config(),
+                new ListenDefaults(HERE, port, 0),
+                HandoverState.NONE,
+                false,
+                proxy -> connectedEarly.set(connects(port)))) {
+            assertThat(connectedEarly.get()).isEqualTo(early);
+            assertThat(connects(port)).as("after the start").isTrue();
+            await().until(() -> balancer.notReady().isEmpty());
+        }
+    }
+
+    private static boolean connects(int port) {
+        try (Socket client = new Socket(HERE, port)) {
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
     }
 }

@@ -23,6 +23,8 @@ public enum FeatureGroup {
     DNS_EXPIRY,
     /** Tells the other load balancers that this machine's applications are going away. */
     GOODBYE,
+    /** Opens the client ports of a load balancer that is not alone. */
+    LATE_LISTENING,
     LOCAL_ENDPOINTS,
     LOGINS,
     METRICS,
@@ -35,7 +37,7 @@ public enum FeatureGroup {
     PLACEMENTS,
     PROXY,
     READINESS,
-    /** Opens the client ports. */
+    /** Applies the first routes, and opens the client ports of a lone load balancer. */
     ROUTING,
     /** Publishes our address with the seed provider. */
     SEED,
@@ -83,7 +85,7 @@ public enum FeatureGroup {
                     ADMIN),
             // Starting. The admin and cluster ports come first, so that no client is accepted if either is in use.
             // The client ports wait until the other features have loaded their state.
-            List.of(ADMIN, CLUSTER, OTHERS, ROUTING, SEED, ORCHESTRATOR, WARM_UP, READINESS),
+            List.of(ADMIN, CLUSTER, OTHERS, ROUTING, SEED, ORCHESTRATOR, WARM_UP, LATE_LISTENING, READINESS),
             // Leaving.
             List.of(
                     ORCHESTRATOR,

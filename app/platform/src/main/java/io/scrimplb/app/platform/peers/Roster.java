@@ -9,8 +9,10 @@ import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -105,6 +107,24 @@ public final class Roster implements AutoCloseable {
         file.read(RosterMessage.CODEC.decoder()::decode).ifPresent(this::restore);
         peers.watch(Runnable::run, this::viewChanged);
         exchange.open(null);
+    }
+
+    /** Returns whether the saved roster has another load balancer, or cannot be read and so may have one. Blocks. */
+    public static boolean mayKnowOthers(StateDirectory state) {
+        try {
+            Optional<String> text = state.below(SavedStates.DIRECTORY).read(FILE);
+            if (text.isEmpty()) {
+                return false;
+            }
+            RosterMessage last = RosterMessage.CODEC.decoder().decode(text.get());
+            return last.entries().stream().anyMatch(entry -> isOther(entry, last.self()));
+        } catch (IOException | RuntimeException reportedByOpen) {
+            return true;
+        }
+    }
+
+    private static boolean isOther(Entry entry, String self) {
+        return entry.state() != State.FORGOTTEN && !entry.address().equals(self);
     }
 
     private synchronized void restore(RosterMessage last) {
@@ -315,8 +335,7 @@ public final class Roster implements AutoCloseable {
     /** Returns the cluster addresses of the other known load balancers. */
     public synchronized List<String> otherAddresses() {
         return entries.values().stream()
-                .filter(entry ->
-                        entry.state() != State.FORGOTTEN && !entry.address().equals(self))
+                .filter(entry -> isOther(entry, self))
                 .map(Entry::address)
                 .toList();
     }

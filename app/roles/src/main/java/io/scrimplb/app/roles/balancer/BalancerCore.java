@@ -76,6 +76,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +113,7 @@ public final class BalancerCore {
     private final FeatureContext context = new FeatureContext();
     private final Routing routing;
     private final Readiness readiness;
+    private final FirstCatchUp firstCatchUp;
     private final Features features = new Features(FeatureGroup.BALANCER_ORDER);
 
     private final List<BalancerExtension> extensions = new CopyOnWriteArrayList<>();
@@ -196,11 +198,22 @@ public final class BalancerCore {
         var delivery = new CertificateDelivery(control, this::certificatesNotReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        this.firstCatchUp = new FirstCatchUp(
+                identity.name(), identity.wasInvited(), state, control, registry, peers, Worker.named("first-catch-up"));
         if (replacing) {
             readiness.markReplacing();
+        } else if (listen.open()) {
+            addLateListening(gate, delivery);
         }
 
         addCommonFeatures(credentials, leases, savedBackends, credentialProblems, uncovered, mark);
+    }
+
+    private void addLateListening(ClientGate gate, CertificateDelivery delivery) {
+        BooleanSupplier hasCertificates = () -> delivery.notReady().isEmpty();
+        var ports = new LateListening(proxy, control, gate, cluster, firstCatchUp::isWaiting, hasCertificates);
+        add(Feature.onStart(ports::refuseUnlessAlone));
+        add(FeatureGroup.LATE_LISTENING, Feature.onStart(ports::listen));
     }
 
     private ClusterMembership createMembership(LoadedConfig loaded, CredentialStore credentials) {
@@ -287,14 +300,7 @@ public final class BalancerCore {
                 away,
                 guards,
                 new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
-                new FirstCatchUp(
-                        identity.name(),
-                        identity.wasInvited(),
-                        state,
-                        control,
-                        registry,
-                        peers,
-                        Worker.named("first-catch-up")),
+                firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
         add(new ClosedRouteResource(this::closedRoutes));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Makes clients wait until the load balancer's routes are up to date. Stale routes could cause a needless 503 or lead
  * to a disabled application. Thread-safe.
  *
- * <p>At startup, clients wait in the kernel's listen backlog.
+ * <p>At startup, clients wait in the kernel's listen backlog, unless {@link LateListening} keeps the ports closed.
  *
  * <p>A suspended process can also miss updates. The routes therefore expire unless this class renews them regularly.
  * After a suspension, requests wait until the process has caught up.
@@ -26,7 +26,7 @@ public final class ClientGate implements AutoCloseable {
      * Maximum time that clients have to wait for up-to-date routes. After that, they are served with the routes known
      * so far. Time during which the whole process is suspended does not count.
      */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+    static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(10);
     private static final Duration RENEWAL = Duration.ofSeconds(1);
@@ -37,9 +37,11 @@ public final class ClientGate implements AutoCloseable {
     private final LongConsumer expireRoutesAt;
     private final Worker worker;
     private final LongSupplier nanoTime;
+    private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
     private volatile boolean routesKnown;
     private volatile boolean inForce;
     private volatile BooleanSupplier shared = () -> false;
+    private volatile BooleanSupplier prepared = () -> true;
 
     // Once the worker has started, these fields are accessed only on its thread.
     private boolean waiting = true;
@@ -81,6 +83,15 @@ public final class ClientGate implements AutoCloseable {
      */
     void markRoutesKnown() {
         routesKnown = true;
+    }
+
+    /**
+     * Makes the wait at startup also last until a condition holds, within the same time limit.
+     *
+     * @param condition must not block
+     */
+    void alsoAwait(BooleanSupplier condition) {
+        prepared = condition;
     }
 
     /**
@@ -133,14 +144,24 @@ public final class ClientGate implements AutoCloseable {
             applied = apply.get();
         }
         inForce = applied != null && applied.isDone() && !applied.isCompletedExceptionally();
-        if (waiting && ((routesKnown && inForce) || now - waitingSince >= MAX_WAIT.toNanos())) {
+        if (waiting && (isUpToDate() || now - waitingSince >= MAX_WAIT.toNanos())) {
             waiting = false;
             accept.run();
+            opened.complete(true);
         }
         if (!waiting) {
             expires = shared.getAsBoolean();
             expireRoutesAt.accept(now + (expires ? PAUSE_NANOS : FOREVER_NANOS));
         }
+    }
+
+    private boolean isUpToDate() {
+        return routesKnown && inForce && (opened.isDone() || prepared.getAsBoolean());
+    }
+
+    /** Returns a future that completes when the wait at startup has ended. */
+    CompletableFuture<?> opened() {
+        return opened;
     }
 
     List<String> notReady() {

@@ -91,12 +91,26 @@ final class FirstCatchUp implements Feature {
         this.peers = peers;
     }
 
+    /** Returns whether the next start will have to wait for the shared state. Blocks. */
+    static boolean isPending(StateDirectory state, boolean invited) {
+        StateDirectory directory = state.below(SavedStates.DIRECTORY);
+        return Files.exists(directory.path().resolve(MARKER)) || (invited && hasNeverJoined(directory));
+    }
+
+    /** Every load balancer that has run in its present cluster has saved a roster. */
+    private static boolean hasNeverJoined(StateDirectory directory) {
+        return Files.notExists(directory.path().resolve(Roster.FILE));
+    }
+
+    /** Returns whether the routes are still closed. */
+    boolean isWaiting() {
+        return waiting;
+    }
+
     @Override
     public void open(FeatureContext context) throws StartException {
         Path marker = directory.path().resolve(MARKER);
-        // Every load balancer that has run in this cluster has saved a roster.
-        boolean neverJoined = Files.notExists(marker.resolveSibling(Roster.FILE));
-        if (invited && neverJoined) {
+        if (invited && hasNeverJoined(directory)) {
             try {
                 directory.write(MARKER, "");
             } catch (IOException e) {

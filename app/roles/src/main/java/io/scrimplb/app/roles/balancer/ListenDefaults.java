@@ -4,10 +4,12 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.PortOwner;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -114,13 +116,15 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /**
      * Opens the standard ports that this configuration will use, so that clients wait for the start instead of being
-     * refused. A port that cannot be opened is left to {@link #ofThisMachine}, which falls back or explains why.
+     * refused. Opens none if another load balancer may serve them, because only a refusal makes them try its address. A
+     * port that cannot be opened is left to {@link #ofThisMachine}, which falls back or explains why.
      *
      * @return the file descriptors, by address
      */
-    public static Map<ListenAddress, List<Integer>> openEarly(LoadBalancerConfig config) {
+    public static Map<ListenAddress, List<Integer>> openEarly(ScrimpConfig whole) {
+        LoadBalancerConfig config = whole.loadBalancer();
         Map<ListenAddress, List<Integer>> sockets = new HashMap<>();
-        if (config.transport() == ProxyOptions.Transport.NIO || SocketApi.EPOLL.missing() != null) {
+        if (config.transport() == ProxyOptions.Transport.NIO || SocketApi.EPOLL.missing() != null || !isAlone(whole)) {
             return sockets;
         }
         InetAddress everywhere = wildcard();
@@ -133,6 +137,13 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
             }
         }
         return sockets;
+    }
+
+    /** An invitation comes from another load balancer, which the roster lacks until the two have met. */
+    static boolean isAlone(ScrimpConfig config) {
+        var state = new StateDirectory(config.loadBalancer().tls().statePath());
+        return !Roster.mayKnowOthers(state)
+                && !FirstCatchUp.isPending(state, config.cluster().invitation().isPresent());
     }
 
     static List<Integer> standardPorts(TlsConfig tls) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.platform.process.ManualWorker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** The gate in simulated time. A pause moves the clock, but runs no task. */
@@ -126,5 +127,29 @@ class ClientGateTest {
 
         assertThat(servesAfter(0)).isTrue();
         assertThat(servesAfter(2_000)).isTrue();
+    }
+
+    @Test
+    void aFurtherConditionDelaysTheStartButNotTheReturnFromAPause() {
+        var prepared = new AtomicBoolean();
+        gate.alsoAwait(prepared::get);
+        start(true);
+        assertThat(servesAfter(5_000)).isFalse();
+        assertThat(gate.opened()).isNotDone();
+        prepared.set(true);
+        assertThat(servesAfter(20)).isTrue();
+        assertThat(gate.opened()).isDone();
+
+        prepared.set(false);
+        pausedNanos += Duration.ofSeconds(5).toNanos();
+        assertThat(servesAfter(1_100)).isTrue();
+    }
+
+    @Test
+    void aFurtherConditionDelaysTheStartByTenSecondsAtMost() {
+        gate.alsoAwait(() -> false);
+        start(true);
+
+        assertThat(servesAfter(10_020)).isTrue();
     }
 }

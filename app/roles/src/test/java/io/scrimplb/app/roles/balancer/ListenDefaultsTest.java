@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
@@ -69,15 +71,37 @@ class ListenDefaultsTest {
         assertThat(ListenDefaults.standardPorts(tls)).containsExactly(443, 80);
     }
 
+    @ParameterizedTest
+    @CsvSource({"ACTIVE, false", "STOPPED, false", "FORGOTTEN, true"})
+    void itIsAloneOnlyIfItHasForgottenItsPeer(String peer, boolean alone) throws Exception {
+        assertThat(ListenDefaults.isAlone(config("{}"))).as("on an empty disk").isTrue();
+
+        Rosters.save(directory.resolve("state"), peer);
+
+        assertThat(ListenDefaults.isAlone(config("{}"))).isEqualTo(alone);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"load-balancers.json, ''", "load-balancers.json, null", "load-balancers.json, {\"se", "not-caught-up, ''"})
+    void itMayHaveAPeerIfItsRosterIsDamagedOrItHasYetToCatchUp(String file, String text) throws Exception {
+        Rosters.save(directory.resolve("state"), "FORGOTTEN");
+
+        Files.writeString(directory.resolve("state/cluster").resolve(file), text);
+
+        assertThat(ListenDefaults.isAlone(config("{}"))).isFalse();
+    }
+
     private TlsConfig tls(String yaml) throws Exception {
+        return config(yaml).loadBalancer().tls();
+    }
+
+    private ScrimpConfig config(String yaml) throws Exception {
         Path file = Files.writeString(directory.resolve("scrimp.yaml"), yaml);
         Map<String, String> environment =
                 Map.of("SCRIMP_STATE_DIR", directory.resolve("state").toString());
         return new ConfigLoader(new ConfigSchema(List.of()), environment, List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
-                .config()
-                .loadBalancer()
-                .tls();
+                .config();
     }
 
     @Test
