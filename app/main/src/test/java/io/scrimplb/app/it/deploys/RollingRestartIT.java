@@ -22,9 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two load balancers are in DNS, and restart one after the other. */
 @Tag(Part.TIMING)
@@ -41,8 +42,9 @@ class RollingRestartIT {
     private final List<Machine> machines = new ArrayList<>();
     private final AtomicInteger connections = new AtomicInteger();
 
-    @Test
-    void aClientThatTriesTheOtherAddressAfterARefusalLosesNothing() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"off", "on"})
+    void aClientThatTriesTheOtherAddressAfterARefusalLosesNothing(String tunnel) throws Exception {
         Site site = new Site(rig, directory);
         List<Scrimp> processes = new ArrayList<>();
         for (String name : List.of("a", "b")) {
@@ -54,6 +56,7 @@ class RollingRestartIT {
         }
         int application = rig.closing(TestEndpoint.named("web")).port();
         site.embeddedBackend(site.backendFile(config -> config.put("cluster-secret", Site.SECRET)
+                .put("tunnel", tunnel)
                 .putObject("backend-config")
                 .putArray("applications")
                 .addObject()

@@ -113,6 +113,7 @@ public final class BalancerCore {
     private final FeatureContext context = new FeatureContext();
     private final Routing routing;
     private final Readiness readiness;
+    private final TunnelledBackends tunnels;
     private final FirstCatchUp firstCatchUp;
     private final Features features = new Features(FeatureGroup.BALANCER_ORDER);
 
@@ -198,6 +199,7 @@ public final class BalancerCore {
         var delivery = new CertificateDelivery(control, this::certificatesNotReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        this.tunnels = new TunnelledBackends(proxy, control);
         this.firstCatchUp = new FirstCatchUp(
                 identity.name(), identity.wasInvited(), state, control, registry, peers, Worker.named("first-catch-up"));
         if (replacing) {
@@ -210,8 +212,8 @@ public final class BalancerCore {
     }
 
     private void addLateListening(ClientGate gate, CertificateDelivery delivery) {
-        BooleanSupplier hasCertificates = () -> delivery.notReady().isEmpty();
-        var ports = new LateListening(proxy, control, gate, cluster, firstCatchUp::isWaiting, hasCertificates);
+        BooleanSupplier canForward = () -> delivery.notReady().isEmpty() && !tunnels.lacksTunnel();
+        var ports = new LateListening(proxy, control, gate, cluster, firstCatchUp::isWaiting, canForward);
         add(Feature.onStart(ports::refuseUnlessAlone));
         add(FeatureGroup.LATE_LISTENING, Feature.onStart(ports::listen));
     }
@@ -275,7 +277,6 @@ public final class BalancerCore {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var answers = new PlacementAnswers(
                 control, guards, (member, placement) -> cluster.joined().answer(member, placement));
-        var tunnels = new TunnelledBackends(proxy, control);
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),

@@ -22,23 +22,26 @@ final class LateListening {
     private final ClientGate gate;
     private final ClusterMembership cluster;
     private final BooleanSupplier isNewcomer;
-    private final BooleanSupplier hasCertificates;
+    private final BooleanSupplier canForward;
     private boolean refusing;
 
-    /** @param isNewcomer whether this load balancer was invited by another one, which it may not have met yet */
+    /**
+     * @param isNewcomer whether this load balancer was invited by another one, which it may not have met yet
+     * @param canForward whether the certificates are in use, and the tunnels of the announced endpoints are open
+     */
     LateListening(
             ProxyEngine proxy,
             ControlLoop control,
             ClientGate gate,
             ClusterMembership cluster,
             BooleanSupplier isNewcomer,
-            BooleanSupplier hasCertificates) {
+            BooleanSupplier canForward) {
         this.proxy = proxy;
         this.control = control;
         this.gate = gate;
         this.cluster = cluster;
         this.isNewcomer = isNewcomer;
-        this.hasCertificates = hasCertificates;
+        this.canForward = canForward;
     }
 
     /** Call this after joining the cluster, and before the first spec is applied. */
@@ -52,8 +55,7 @@ final class LateListening {
             // We have joined a running cluster. Its view tells for which backends to wait, and its load balancers serve
             // the clients meanwhile.
             gate.markRoutesKnown();
-            gate.alsoAwait(() ->
-                    cluster.isOnlyBalancer() || (control.status().settled() && hasCertificates.getAsBoolean()));
+            gate.alsoAwait(() -> cluster.isOnlyBalancer() || (control.status().settled() && canForward.getAsBoolean()));
         }
     }
 

@@ -126,6 +126,10 @@ final class TunnelledBackend {
         return announcement.leaving();
     }
 
+    boolean needsTunnel() {
+        return announcement.applications().stream().anyMatch(application -> application.hasPort() && !isDirect(application));
+    }
+
     /** Returns true if no endpoint needs the tunnel. */
     boolean isDirect() {
         return isAnyDirect()

@@ -152,6 +152,14 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
         stableTicks = 0;
     }
 
+    /** Returns whether requests for an endpoint of a present backend would have to wait for its tunnel. */
+    public synchronized boolean lacksTunnel() {
+        return backends.values().stream()
+                .filter(TunnelledBackend::needsTunnel)
+                .flatMap(backend -> backend.address.stream())
+                .anyMatch(address -> !hub.isOpen(address));
+    }
+
     private synchronized void tickIfNeeded() {
         boolean stable = true;
         boolean direct = false;

@@ -133,6 +133,19 @@ final class TunnelledBackendsTest {
     }
 
     @Test
+    void aTunnelIsLackingOnlyWhileAPresentEndpointNeedsIt() {
+        tunnels.announced(join("direct"), shop(TunnelMode.OFF), BEHIND_NAT);
+        tunnels.announced(join("idle"), new Announcement(1, HOME, List.of(), false, TunnelMode.ON), BEHIND_NAT);
+        assertThat(tunnels.lacksTunnel()).isFalse();
+
+        tunnels.announced(join("pi"), shop(TunnelMode.ON), BEHIND_NAT);
+        assertThat(tunnels.lacksTunnel()).isTrue();
+
+        tunnels.viewChanged(new ClusterView(SELF, List.of(SELF), Set.of()));
+        assertThat(tunnels.lacksTunnel()).isFalse();
+    }
+
+    @Test
     void aUdpPortThatIsItsOwnListenPortIsAProblemOnlyOnThisMachine() {
         var vpn = new Announcement(1, null, List.of(TestCluster.udp("vpn", 8500).at(8500, null)), false, TunnelMode.ON);
         tunnels.announced(join("pi"), vpn, BEHIND_NAT);
