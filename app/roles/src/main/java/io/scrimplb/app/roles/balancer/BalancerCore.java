@@ -76,6 +76,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +113,8 @@ public final class BalancerCore {
     private final FeatureContext context = new FeatureContext();
     private final Routing routing;
     private final Readiness readiness;
+    private final TunnelledBackends tunnels;
+    private final FirstCatchUp firstCatchUp;
     private final Features features = new Features(FeatureGroup.BALANCER_ORDER);
 
     private final List<BalancerExtension> extensions = new CopyOnWriteArrayList<>();
@@ -196,11 +199,23 @@ public final class BalancerCore {
         var delivery = new CertificateDelivery(control, this::certificatesNotReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        this.tunnels = new TunnelledBackends(proxy, control);
+        this.firstCatchUp = new FirstCatchUp(
+                identity.name(), identity.wasInvited(), state, control, registry, peers, Worker.named("first-catch-up"));
         if (replacing) {
             readiness.markReplacing();
+        } else if (listen.open()) {
+            addLateListening(gate, delivery);
         }
 
         addCommonFeatures(credentials, leases, savedBackends, credentialProblems, uncovered, mark);
+    }
+
+    private void addLateListening(ClientGate gate, CertificateDelivery delivery) {
+        BooleanSupplier canForward = () -> delivery.notReady().isEmpty() && !tunnels.lacksTunnel();
+        var ports = new LateListening(proxy, control, gate, cluster, firstCatchUp::isWaiting, canForward);
+        add(Feature.onStart(ports::refuseUnlessAlone));
+        add(FeatureGroup.LATE_LISTENING, Feature.onStart(ports::listen));
     }
 
     private ClusterMembership createMembership(LoadedConfig loaded, CredentialStore credentials) {
@@ -262,7 +277,6 @@ public final class BalancerCore {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var answers = new PlacementAnswers(
                 control, guards, (member, placement) -> cluster.joined().answer(member, placement));
-        var tunnels = new TunnelledBackends(proxy, control);
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),
@@ -287,7 +301,7 @@ public final class BalancerCore {
                 away,
                 guards,
                 new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
-                new FirstCatchUp(identity, state, control, registry, peers),
+                firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
         add(new ClosedRouteResource(this::closedRoutes));
