@@ -441,6 +441,13 @@ class ApplicationCommandsTest {
         String command = status.replaceFirst("(?s).*'scrimp (drain far --undo --backend [^']+)'.*", "$1");
         assertThat(scrimp(command.split(" "))).startsWith("0 ");
         await().until(() -> get("/far").equals("wiki"));
+
+        String machine = command.substring(command.lastIndexOf(' ') + 1);
+        assertThat(scrimp("drain", "--backend", machine)).startsWith("0 ");
+        status = await().until(() -> scrimp("status", "far"), text -> text.contains("--undo"));
+        command = status.replaceFirst("(?s).*?'scrimp (drain [^']+)'.*", "$1");
+        assertThat(scrimp(command.split(" "))).startsWith("0 ");
+        await().until(() -> get("/far").equals("wiki"));
     }
 
     @Test

@@ -55,8 +55,13 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put the endpoint back into service in the way that it was taken out: {ways}. If"
-                    + " the outage is planned, show a maintenance page with 'scrimp maintenance {name} on'.")),
+            "Put the endpoint back into service {way}. If the outage is planned, show a maintenance page with"
+                    + " 'scrimp maintenance {name} on'.")),
+    LAST_ENDPOINT_WITHOUT_WEIGHT(error(
+            Subject.APPLICATION,
+            "{name} has no endpoint for new clients",
+            "{endpoint} has the weight 0, and no other endpoint is left.",
+            "Raise its weight where it was set: in the application's definition or in the console.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",
@@ -191,17 +196,22 @@ public enum RoutingProblem implements ProblemCode {
                     "The load balancer cannot complete the requests ({cause}).",
                     "Run 'scrimp status {name}' to see the latest failures.")
             .withCondition(Problem.FAILING)),
+    VERSION_HELD_BACK(error(
+            Subject.APPLICATION,
+            "Version {version} of {name} is held back",
+            "Version {description}.",
+            "To serve {version} instead, run '{promote}' on a load balancer.")),
     VERSION_STANDING_IN(warning(
                     Subject.APPLICATION,
                     "{name} is running on a standby version",
                     "Version {description}.",
-                    "Restart the unavailable version, or promote the standby version.")
+                    "Restart the unavailable version. To stay with {version}, run '{promote}' on a load balancer.")
             .withCondition(Problem.VERSION)),
     VERSION_ROLLED_BACK(warning(
                     Subject.APPLICATION,
                     "Version {version} of {name} was rolled back",
                     "Version {description}.",
-                    "Stop this version, or promote it if the rollback was a false alarm.")
+                    "Stop this version. If the rollback was a false alarm, run '{promote}' on a load balancer.")
             .withCondition(Problem.VERSION)),
     APPLICATIONS_DRAINED(warning(
             "drain",

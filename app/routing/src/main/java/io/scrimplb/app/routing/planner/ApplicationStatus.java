@@ -11,8 +11,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +89,29 @@ public record ApplicationStatus(
                 .map(ApplicationStatus::version)
                 .collect(Collectors.toSet());
         return new RolloutStatus(plan.withStandIns(serving), rollout.progress(), rollout.remembered());
+    }
+
+    /**
+     * Returns the version whose promotion would end an outage: the first standby version with a working endpoint.
+     * Returns empty while an active version has such an endpoint.
+     */
+    public Optional<RolloutPlan.Entry> lastResort() {
+        List<RolloutPlan.Entry> versions = rollout.plan().versions();
+        if (versions.stream()
+                .anyMatch(entry -> !entry.role().waits() && endpointsOf(entry).anyMatch(EndpointStatus::works))) {
+            return Optional.empty();
+        }
+        // The endpoints of a standby version are not listed if its routes or its protection differ.
+        return versions.stream()
+                .filter(RolloutPlan.Entry::isHeldBack)
+                .filter(entry -> endpointsOf(entry).anyMatch(EndpointStatus::works)
+                        || endpointsOf(entry).findAny().isEmpty())
+                .findFirst();
+    }
+
+    private Stream<EndpointStatus> endpointsOf(RolloutPlan.Entry entry) {
+        return endpoints.stream()
+                .filter(endpoint -> version(endpoint).equals(entry.version().text()));
     }
 
     private static String version(EndpointStatus endpoint) {

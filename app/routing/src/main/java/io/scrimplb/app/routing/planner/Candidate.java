@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.proxy.spec.RespondSpec;
@@ -10,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A definition that has been accepted, and now competes for its name and its routes.
@@ -67,6 +69,31 @@ record Candidate(
     /** Returns whether the endpoint is a child load balancer, which applies the application's own filters itself. */
     boolean isChild() {
         return application().branch() != null;
+    }
+
+    /**
+     * Identifies a source of a version.
+     *
+     * @param id survives edits, restarts and re-created containers
+     * @param process the member or lease that reports the source
+     */
+    record SourceName(String id, String process) {}
+
+    /**
+     * Returns the source of this definition, or for a child load balancer the sources below it. Returns none for an
+     * absent member, because its definitions may have changed since it left.
+     */
+    Stream<SourceName> presentSources() {
+        if (source().isAbsent()) {
+            return Stream.empty();
+        }
+        Branch branch = application().branch();
+        return branch == null
+                ? Stream.of(new SourceName(definition.identity(), source().handle()))
+                : branch.sources().stream()
+                        .map(below -> new SourceName(
+                                definition.identity() + ' ' + below.id(),
+                                source().handle() + ' ' + below.process()));
     }
 
     /** Returns whether a filter responds to the requests, in place of an endpoint. */

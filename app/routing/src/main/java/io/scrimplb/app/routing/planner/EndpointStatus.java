@@ -68,6 +68,14 @@ public record EndpointStatus(
         return facts.isEmpty() || (isHeld() && facts.size() == 1);
     }
 
+    /** Returns whether the endpoint could take new clients, even if its version is on standby. */
+    boolean works() {
+        return weight > 0
+                && !isOutOfService()
+                && !facts.containsKey(EndpointFact.EJECTED)
+                && !facts.containsKey(EndpointFact.UNHEALTHY);
+    }
+
     /** Returns the name of the endpoint's machine, or an empty string for a static address or a lease. */
     public String machine() {
         return origin.machine();

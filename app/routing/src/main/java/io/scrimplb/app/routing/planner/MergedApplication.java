@@ -11,6 +11,8 @@ import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
+import io.scrimplb.app.routing.rollout.SourceVersions;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -19,7 +21,9 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -38,15 +42,15 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         List<Candidate> candidates = named.stream()
                 .filter(candidate -> !isSuperseded(candidate, named))
                 .toList();
-        RolloutSnapshot rollout = versions.of(named.get(0).name()).withVersions(offeredVersions(candidates), versions);
+        RolloutSnapshot rollout = versions.of(named.get(0).name())
+                .withVersions(offeredVersions(candidates), () -> presentSources(candidates), versions);
         RolloutPlan gate = rollout.plan();
         Candidate first = candidates.stream()
                 .filter(candidate -> !gate.holdsBack(candidate.version()))
                 .findFirst()
                 .orElse(candidates.get(0));
         if (gate.isBlocked()) {
-            findings.add(RegistryProblem.NO_VERSION_MAY_SERVE.about(
-                    first.name(), arg("state", gate.versions().get(0).sentence())));
+            findings.add(gate.versions().get(0).toProblem(RegistryProblem.NO_VERSION_MAY_SERVE, first.name()));
         }
 
         List<Candidate> members = new ArrayList<>();
@@ -137,6 +141,32 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
             }
         }
         return offered;
+    }
+
+    private static List<SourceVersions> presentSources(List<Candidate> candidates) {
+        Map<Candidate.SourceName, List<Candidate>> bySource = new LinkedHashMap<>();
+        for (Candidate candidate : candidates) {
+            candidate
+                    .presentSources()
+                    .forEach(source -> bySource.computeIfAbsent(source, unused -> new ArrayList<>())
+                            .add(candidate));
+        }
+        return bySource.entrySet().stream()
+                .map(entry -> versionsOf(entry.getKey(), entry.getValue()))
+                .toList();
+    }
+
+    private static SourceVersions versionsOf(Candidate.SourceName source, List<Candidate> ofOneSource) {
+        return new SourceVersions(
+                source.id(),
+                source.process(),
+                ofOneSource.stream()
+                        .map(candidate -> candidate.version().text())
+                        .toList(),
+                ofOneSource.stream()
+                        .flatMap(candidate -> candidate.addresses().stream())
+                        .map(AddressText::of)
+                        .toList());
     }
 
     /** Returns why another definition cannot add its endpoints to those of the first. */

@@ -161,8 +161,8 @@ public enum RegistryProblem implements ProblemCode {
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
             "{name} has no usable version",
-            "No version is allowed to receive requests, so clients get 503: {state}.",
-            "Start a version that is allowed to receive requests, or promote one.")),
+            "No version is allowed to receive requests, so clients get 503: {description}.",
+            "To serve {version}, run '{promote}' on a load balancer.")),
 
     // Guards, and routes that are closed.
     PROTECTION_DIFFERS(leftOut(

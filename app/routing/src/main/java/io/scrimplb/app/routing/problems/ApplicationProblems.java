@@ -3,10 +3,14 @@ package io.scrimplb.app.routing.problems;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Assessment;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Determines which applications are down or degraded, and why. Not thread-safe. */
@@ -85,7 +90,41 @@ final class ApplicationProblems {
      * @param listed problems that other components report for the application, which may explain why it is down
      */
     List<Problem> of(
-            ApplicationStatus application, List<Assessment> endpoints, List<Problem> listed, Machines machines) {
+            ApplicationStatus application,
+            List<Assessment> endpoints,
+            List<Problem> listed,
+            Machines machines,
+            SharedConfig shared) {
+        RolloutPlan.Entry lastResort = application.lastResort().orElse(null);
+        if (lastResort == null) {
+            return find(application, endpoints, listed, machines, shared);
+        }
+        String name = application.name();
+        if (application.rollout().plan().isBlocked()) {
+            // The planner has named a version without knowing which ones work.
+            Problem blocked = lastResort.toProblem(RegistryProblem.NO_VERSION_MAY_SERVE, name);
+            List<Problem> corrected = listed.stream()
+                    .map(problem -> problem.is(blocked.code()) ? blocked.withSince(problem.since()) : problem)
+                    .toList();
+            return find(application, endpoints, corrected, machines, shared);
+        }
+        Problem heldBack = lastResort.toProblem(RoutingProblem.VERSION_HELD_BACK, name);
+        return find(application, endpoints, listed, machines, shared).stream()
+                .map(problem -> problem.state().equals(Problem.DOWN) ? withLastCause(problem, heldBack) : problem)
+                .toList();
+    }
+
+    private static Problem withLastCause(Problem problem, Problem cause) {
+        return problem.withCauses(
+                Stream.concat(problem.causes().stream(), Stream.of(cause)).toList());
+    }
+
+    private List<Problem> find(
+            ApplicationStatus application,
+            List<Assessment> endpoints,
+            List<Problem> listed,
+            Machines machines,
+            SharedConfig shared) {
         String name = application.name();
         if (!endpoints.isEmpty() && !lost.isEmpty()) {
             lost.remove(name);
@@ -94,7 +133,7 @@ final class ApplicationProblems {
                 && !endpoints.isEmpty()
                 && application.rollout().plan().versions().isEmpty();
         for (Assessment judged : endpoints) {
-            quiet &= works(judged) && judged.notes().isEmpty();
+            quiet &= takesNewClients(judged) && judged.notes().isEmpty();
         }
         if (quiet) {
             return List.of();
@@ -126,6 +165,8 @@ final class ApplicationProblems {
                             .withCause(why)
                             .withSince(why.since())));
             found.addAll(explained);
+        } else if (served && endpoints.stream().noneMatch(ApplicationProblems::takesNewClients)) {
+            found.add(down(name, withoutWeight(name, endpoints, failing)));
         } else if (served) {
             for (Assessment judged : failing) {
                 String label = judged.endpoint().label();
@@ -161,17 +202,42 @@ final class ApplicationProblems {
                             List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(
                                     name,
                                     arg("endpoint", judged.endpoint().label()),
-                                    arg("ways", waysToUndoDrain(name, judged)))))));
+                                    arg("way", wayToUndoDrain(name, judged, shared)))))));
         }
         addVersionProblems(application, found);
         return found;
     }
 
-    private static String waysToUndoDrain(String name, Assessment drained) {
-        String machine = drained.endpoint().machine();
-        String command = "with 'scrimp drain " + name + " --undo";
-        return (drained.onBackend() ? command + " --backend " + machine + "' on a load balancer, " : "")
-                + (machine.isEmpty() ? "" : command + "' on " + machine + ", or ") + "in the console";
+    /** Returns the causes of an outage in which the only working endpoints have the weight 0. */
+    private static List<Problem> withoutWeight(String name, List<Assessment> endpoints, List<Assessment> failing) {
+        Stream<Problem> weightless = endpoints.stream()
+                .filter(ApplicationProblems::works)
+                .limit(1)
+                .map(judged -> RoutingProblem.LAST_ENDPOINT_WITHOUT_WEIGHT.about(
+                        name, arg("endpoint", judged.endpoint().label())));
+        return Stream.concat(failing.stream().flatMap(judged -> judged.cause().stream()), weightless)
+                .toList();
+    }
+
+    /** Each command undoes only its own kind of drain, so the hint names the one that applies. */
+    private static String wayToUndoDrain(String name, Assessment drained, SharedConfig shared) {
+        EndpointStatus endpoint = drained.endpoint();
+        String machine = endpoint.machine();
+        boolean wholeMachine = shared.member(machine, endpoint.member()) != AdminState.ENABLED;
+        boolean overridden =
+                shared.application(name).endpoint(endpoint.address()).state() != AdminState.ENABLED;
+        if (!wholeMachine && !overridden && !machine.isEmpty()) {
+            return "with 'scrimp drain " + name + " --undo' on " + machine;
+        }
+        if (!drained.onBackend()) {
+            return "in the console";
+        }
+        return "with 'scrimp drain " + (wholeMachine ? "" : name + " ") + "--undo --backend " + machine
+                + "' on a load balancer, or in the console";
+    }
+
+    private static boolean takesNewClients(Assessment judged) {
+        return works(judged) && judged.endpoint().weight() > 0;
     }
 
     private static boolean works(Assessment judged) {
@@ -208,11 +274,9 @@ final class ApplicationProblems {
             if (standsIn
                     || (version.role() == RolloutPlan.Role.ROLLED_BACK
                             && !application.rollout().plan().isBlocked())) {
-                Problem problem = standsIn
-                        ? RoutingProblem.VERSION_STANDING_IN.about(name, arg("description", version.sentence()))
-                        : RoutingProblem.VERSION_ROLLED_BACK.about(
-                                name, arg("version", version.version()), arg("description", version.sentence()));
-                to.add(problem.withKey(version.version().toString()));
+                RoutingProblem code =
+                        standsIn ? RoutingProblem.VERSION_STANDING_IN : RoutingProblem.VERSION_ROLLED_BACK;
+                to.add(version.toProblem(code, name).withKey(version.version().toString()));
             }
         }
     }

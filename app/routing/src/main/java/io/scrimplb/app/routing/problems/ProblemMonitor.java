@@ -331,7 +331,8 @@ public final class ProblemMonitor {
                     application,
                     endpoints.getOrDefault(name, List.of()),
                     listed.getOrDefault(name, List.of()),
-                    machines)) {
+                    machines,
+                    state.shared())) {
                 to.add(problem);
                 if (problem.state().equals(Problem.DOWN)) {
                     down.add(name);

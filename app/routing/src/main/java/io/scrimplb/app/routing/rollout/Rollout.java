@@ -73,15 +73,16 @@ final class Rollout {
     /** Whether there are changes to send to the other load balancers. */
     private boolean hasUnsentChanges;
 
-    Rollout(String application, RolloutState state, boolean awaitingPeers) {
+    Rollout(String application, RolloutState state, SourceHistory sources, boolean awaitingPeers) {
         this.application = application;
-        this.snapshot = RolloutSnapshot.initial(state);
+        this.snapshot = RolloutSnapshot.initial(state, sources);
         this.awaitingPeers = awaitingPeers;
     }
 
     /** Records that the application no longer has any endpoints. */
     void withdraw() {
-        apply(snapshot.replan(state(), List.of(), List.of(), reports.summary(), awaitingPeers));
+        apply(snapshot.replan(state(), List.of(), List.of(), reports.summary(), awaitingPeers)
+                .withSources(snapshot.sources().update(List.of()).history()));
     }
 
     void setAwaitingPeers(boolean waits) {
@@ -164,7 +165,7 @@ final class Rollout {
         downFor = outage == Outage.FAILED ? downFor.plus(elapsed) : Duration.ZERO;
         boolean crashed = downFor.compareTo(GRACE) >= 0 && !reports.summary().mayAnswerElsewhere();
         if ((outage == Outage.DRAINED || crashed) && !traffic.isHeld(application)) {
-            // Only an operator brings back a version that was replaced.
+            // Only an operator brings back a version that was replaced: by a promotion, or by changing a source to it.
             plan().successors().stream()
                     .filter(entry -> entry.role() == RolloutPlan.Role.WAITING)
                     .filter(entry -> traffic.outage(application, entry.version()) == Outage.NONE)
@@ -231,6 +232,10 @@ final class Rollout {
         } else {
             reports.received(from, message);
             RolloutState merged = state().merge(other);
+            if (merged.hasReplacementsBeyond(state())) {
+                // We cannot tell whether a source that we do not see has changed before or after such a replacement.
+                snapshot = snapshot.withSources(snapshot.sources().withoutGone());
+            }
             apply(replan(merged.with(choose(other.choice(), message.knownFor(), merged))));
         }
         // Load balancers that use the same version should agree on its age. Take the peer's figure if it is higher, or
@@ -351,7 +356,13 @@ final class Rollout {
                 plan().serving(),
                 reports.here(),
                 Optional.ofNullable(snapshot.trial()).map(CanaryTrial::own),
-                knownFor);
+                knownFor,
+                List.of());
+    }
+
+    /** Returns what the next run of this load balancer needs to know. */
+    RolloutMessage toSave() {
+        return new RolloutMessage(application, state(), snapshot.sources().all());
     }
 
     /** Returns whether there are changes to send to the peers, and clears that flag. */

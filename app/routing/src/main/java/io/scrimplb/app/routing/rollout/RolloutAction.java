@@ -115,6 +115,18 @@ public enum RolloutAction {
                 .withMark(plan.current(), new Mark(Mark.Kind.REPLACED, why, at));
     }
 
+    /**
+     * Lets a replaced version start again like a new one, because the operator has changed a source to it. A hold or a
+     * rollback stays in force. The timestamp is the oldest possible, so that all load balancers make the same mark, and
+     * any later replacement wins.
+     */
+    static RolloutState changedBack(RolloutState state, ApplicationVersion version) {
+        return state.mark(version)
+                .filter(mark -> mark.kind() == Mark.Kind.REPLACED)
+                .map(mark -> state.withMark(version, lifted(mark.at() + 1)))
+                .orElse(state);
+    }
+
     static RolloutState rolledBack(RolloutState state, ApplicationVersion version, String why, long at) {
         // If the version was already rolled back, keep the original reason, because it may quote the canary's failure
         // rate or latency.

@@ -16,6 +16,7 @@ import java.util.Optional;
  *     evaluated
  * @param knownFor how far back the sender's knowledge of the application goes, including what it learned from peers.
  *     This helps decide whom to believe when load balancers disagree
+ * @param sources what each source last defined. It is only saved, and is empty in a message to a peer
  */
 public record RolloutMessage(
         String application,
@@ -23,7 +24,8 @@ public record RolloutMessage(
         List<ApplicationVersion> serving,
         Reach reach,
         Optional<Evidence> evidence,
-        Duration knownFor) {
+        Duration knownFor,
+        List<SourceVersions> sources) {
     /**
      * A practically infinite {@code knownFor}, used for state restored from storage. The real value is unknown, because
      * a monotonic clock cannot measure time across restarts.
@@ -32,11 +34,12 @@ public record RolloutMessage(
 
     public RolloutMessage {
         serving = List.copyOf(serving);
+        sources = List.copyOf(sources);
     }
 
     /** Creates a message that contains only the persistent state. */
-    public RolloutMessage(String application, RolloutState state) {
-        this(application, state, List.of(), Reach.UNKNOWN, Optional.empty(), ALWAYS);
+    public RolloutMessage(String application, RolloutState state, List<SourceVersions> sources) {
+        this(application, state, List.of(), Reach.UNKNOWN, Optional.empty(), ALWAYS, sources);
     }
 
     /** Whether an application's active versions respond to a particular load balancer. */

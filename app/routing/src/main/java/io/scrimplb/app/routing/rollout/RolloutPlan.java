@@ -1,6 +1,10 @@
 package io.scrimplb.app.routing.rollout;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.spec.SplitSpec;
 import java.util.HashMap;
@@ -8,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Specifies which versions of an application get requests, and which are on standby.
@@ -22,6 +27,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
 
     /** The status text shown at startup, until this load balancer learns which version its peers serve. */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
+
+    private static final Pattern SHELL_WORD = Pattern.compile("\\w[\\w.+:/@-]*");
 
     public RolloutPlan {
         versions = List.copyOf(versions);
@@ -72,6 +79,25 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         public String sentence() {
             return version + " " + why;
         }
+
+        /** Returns whether the version gets no requests for another reason than the start of this load balancer. */
+        public boolean isHeldBack() {
+            return role.waits() && !why.equals(UNDECIDED);
+        }
+
+        /**
+         * Returns a problem about this version. Its texts may use {@code version}, {@code description}, and {@code
+         * promote} for the command that promotes the version.
+         */
+        public Problem toProblem(ProblemCode code, String application) {
+            // A version is any text that a backend has chosen, and the operator pastes the command into a shell.
+            String option = SHELL_WORD.matcher(version.text()).matches() ? " --version " + version.text() : "";
+            return code.about(
+                    application,
+                    arg("version", version),
+                    arg("description", sentence()),
+                    arg("promote", "scrimp deploy " + application + " --promote" + option));
+        }
     }
 
     /** Returns the entry for a version, or empty if no endpoint has that version. */
@@ -107,9 +133,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
      * rollback. Returns false during startup, while we are still asking the other load balancers which version to use.
      */
     public boolean isBlocked() {
-        return !versions.isEmpty()
-                && versions.stream()
-                        .allMatch(entry -> entry.role().waits() && !entry.why().equals(UNDECIDED));
+        return !versions.isEmpty() && versions.stream().allMatch(Entry::isHeldBack);
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param offered the distinct running versions in ascending order
  * @param down the versions that are defined, but have no endpoint at present
+ * @param sources what each source defined when it was last seen
  * @param trial the measurements for the current step of an automatic rollout, or null if there is none
  * @param progress see {@link RolloutStatus#progress}
  */
@@ -28,6 +30,7 @@ public record RolloutSnapshot(
         RolloutState state,
         List<OfferedVersion> offered,
         List<OfferedVersion> down,
+        SourceHistory sources,
         PeerReports.Summary peers,
         RolloutPlan plan,
         @Nullable CanaryTrial trial,
@@ -36,19 +39,22 @@ public record RolloutSnapshot(
      * The snapshot for an application that has never declared a version, and so has nothing to roll out. Test for it
      * with {@code ==}.
      */
-    public static final RolloutSnapshot NONE = initial(RolloutState.UNKNOWN);
+    public static final RolloutSnapshot NONE = initial(RolloutState.UNKNOWN, SourceHistory.EMPTY);
 
-    static RolloutSnapshot initial(RolloutState state) {
+    static RolloutSnapshot initial(RolloutState state, SourceHistory sources) {
         var noPeers = new PeerReports.Summary(List.of(), false, false);
-        return new RolloutSnapshot(state, List.of(), List.of(), noPeers, RolloutPlan.NONE, null, Optional.empty());
+        return new RolloutSnapshot(
+                state, List.of(), List.of(), sources, noPeers, RolloutPlan.NONE, null, Optional.empty());
     }
 
     /**
      * Decides which of the running versions get requests. Returns this snapshot if nothing has changed.
      *
      * @param running the defined versions with their numbers of endpoints, possibly with duplicates
+     * @param present supplies the sources that are present; not called for an application without versions
      */
-    public RolloutSnapshot withVersions(List<OfferedVersion> running, RolloutInput input) {
+    public RolloutSnapshot withVersions(
+            List<OfferedVersion> running, Supplier<List<SourceVersions>> present, RolloutInput input) {
         if (this == NONE && running.stream().allMatch(offer -> offer.version().equals(ApplicationVersion.NONE))) {
             return this;
         }
@@ -72,9 +78,14 @@ public record RolloutSnapshot(
             long since = certain ? input.now().toEpochMilli() : RolloutState.GUESSED;
             next = state.with(new Choice(all.first(), state.choice().at(), since));
         }
-        return versions.equals(offered) && stopped.equals(down) && next.equals(state)
+        SourceHistory.Update update = sources.update(present.get());
+        for (ApplicationVersion version : update.changedTo()) {
+            next = RolloutAction.changedBack(next, version);
+        }
+        RolloutSnapshot planned = versions.equals(offered) && stopped.equals(down) && next.equals(state)
                 ? this
                 : replan(next, versions, stopped, peers, input.awaitingPeers());
+        return planned.withSources(update.history());
     }
 
     /**
@@ -100,7 +111,7 @@ public record RolloutSnapshot(
                 .flatMap(offer -> offer.settings().automatic().stream())
                 .findFirst()
                 .orElse(null);
-        var planned = new RolloutSnapshot(nextState, versions, stopped, reports, next, null, Optional.empty());
+        var planned = new RolloutSnapshot(nextState, versions, stopped, sources, reports, next, null, Optional.empty());
         if (canary == null || rules == null) {
             return planned;
         }
@@ -116,7 +127,13 @@ public record RolloutSnapshot(
     }
 
     RolloutSnapshot withTrial(CanaryTrial nextTrial, Optional<String> nextProgress) {
-        return new RolloutSnapshot(state, offered, down, peers, plan, nextTrial, nextProgress);
+        return new RolloutSnapshot(state, offered, down, sources, peers, plan, nextTrial, nextProgress);
+    }
+
+    RolloutSnapshot withSources(SourceHistory next) {
+        return next.equals(sources)
+                ? this
+                : new RolloutSnapshot(state, offered, down, next, peers, plan, trial, progress);
     }
 
     boolean isOffered(ApplicationVersion version) {

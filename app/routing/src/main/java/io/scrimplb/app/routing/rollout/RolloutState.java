@@ -159,6 +159,13 @@ public record RolloutState(
         return mark(version).filter(mark -> mark.kind() == kind).isPresent();
     }
 
+    /** Returns whether this state records the replacement of a version that an earlier state does not know about. */
+    boolean hasReplacementsBeyond(RolloutState earlier) {
+        return marks.entrySet().stream()
+                .anyMatch(entry -> entry.getValue().kind() == Mark.Kind.REPLACED
+                        && !entry.getValue().equals(earlier.marks.get(entry.getKey())));
+    }
+
     /** Returns the number of canary steps that a version has passed. */
     int stepOf(ApplicationVersion version) {
         return step.canary().equals(version) ? step.passed() : 0;

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** One load balancer's view of the rollouts of all applications. Not thread-safe, except for {@link #isActive}. */
 public final class Rollouts {
@@ -132,7 +132,7 @@ public final class Rollouts {
         for (var entry : decided.entrySet()) {
             expected.remove(entry.getKey());
             Rollout rollout = known.computeIfAbsent(
-                    entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, awaitingPeers));
+                    entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, SourceHistory.EMPTY, awaitingPeers));
             if (rollout.apply(entry.getValue())) {
                 onServingChanged.run();
             }
@@ -243,7 +243,8 @@ public final class Rollouts {
     public boolean received(String from, RolloutMessage message) {
         Rollout rollout = known.get(message.application());
         if (rollout == null) {
-            rollout = new Rollout(message.application(), message.state(), awaitingPeers);
+            rollout = new Rollout(
+                    message.application(), message.state(), SourceHistory.restored(message.sources()), awaitingPeers);
             expect(message.application(), rollout);
         }
         RolloutStatus before = rollout.snapshot().status();
@@ -296,20 +297,19 @@ public final class Rollouts {
 
     /** Returns the complete state to share with the peers, sorted by application. */
     public List<RolloutMessage> messages() {
-        return messages(Rollout::isWorthSharing).toList();
+        return messages(Rollout::isWorthSharing, Rollout::message);
     }
 
     /** Returns the rollout states that must be saved to survive a restart, sorted by application. */
     public List<RolloutMessage> toSave() {
-        return messages(Rollout::isWorthKeeping)
-                .map(message -> new RolloutMessage(message.application(), message.state()))
-                .toList();
+        return messages(Rollout::isWorthKeeping, Rollout::toSave);
     }
 
-    private Stream<RolloutMessage> messages(Predicate<Rollout> which) {
+    private List<RolloutMessage> messages(Predicate<Rollout> which, Function<Rollout, RolloutMessage> form) {
         return known.values().stream()
                 .filter(which)
-                .map(Rollout::message)
-                .sorted(Comparator.comparing(RolloutMessage::application));
+                .map(form)
+                .sorted(Comparator.comparing(RolloutMessage::application))
+                .toList();
     }
 }

@@ -4,6 +4,7 @@
  * <ul>
  * <li>{@code RolloutState} holds the persistent state: the current version and the decisions about other versions. Load
  * balancers exchange it and merge each part separately.
+ * <li>{@code SourceHistory} notices when the operator changes a source back to a version that was replaced.
  * <li>{@code PeerReports} tracks which versions the other load balancers serve.
  * <li>{@code RolloutPlanner} derives a {@link io.scrimplb.app.routing.rollout.RolloutPlan} from the state, the reports,
  * the offered versions and the settings.

@@ -165,6 +165,70 @@ class RegistryVersionsTest {
         assertThat(upstream().split().waits("2.5.1")).isTrue();
     }
 
+    @Test
+    void aReplacedVersionWaitsAndTakesOverAgainWhenASourceIsChangedBackToIt() throws Exception {
+        promoteSecond();
+        cluster.announce("a", catalog("2.5.1", null));
+        assertThat(roles()).containsExactly("2.5.1 serving");
+
+        cluster.announce("a", catalog("2.4.2", null));
+        assertThat(roles()).containsExactly("2.5.1 serving", "2.4.2 waiting");
+
+        cluster.nextRun("b", catalog("2.4.2", null));
+        assertThat(roles()).containsExactly("2.4.2 serving");
+    }
+
+    @Test
+    void aSourceThatOnlyReturnsWithAReplacedVersionBringsNothingBack() throws Exception {
+        promoteSecond();
+        cluster.announce("a");
+        cluster.announce("b");
+        cluster.registry.spec();
+
+        cluster.nextRun("a", TestCluster.later(catalog("2.4.2", null)));
+        cluster.backend("c", TestCluster.later(catalog("2.4.2", null)));
+
+        assertThat(roles()).containsExactly("2.4.2 replaced");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("'scrimp deploy catalog --promote --version 2.4.2'");
+    }
+
+    @Test
+    void aRolledBackVersionStaysOutWhenASourceIsChangedToIt() throws Exception {
+        startBoth();
+        decide(RolloutAction.ROLL_BACK, "2.5.1");
+
+        cluster.announce("a", catalog("2.5.1", null));
+
+        assertThat(roles()).containsExactly("2.5.1 rolled-back");
+    }
+
+    @Test
+    void theCommandInAHintOmitsAVersionThatAShellWouldInterpret() throws Exception {
+        cluster.backend("a", catalog("2.4.2", null)).registry.spec();
+        cluster.backend("b", catalog("$(reboot)", null)).registry.spec();
+        decide(RolloutAction.ROLL_BACK, "$(reboot)");
+
+        cluster.announce("a");
+
+        assertThat(cluster.problems()).singleElement().asString().contains("'scrimp deploy catalog --promote'");
+    }
+
+    private void promoteSecond() throws RolloutAction.Refused {
+        startBoth();
+        decide(RolloutAction.PROMOTE, "2.5.1");
+        assertThat(roles()).containsExactly("2.5.1 serving", "2.4.2 replaced");
+    }
+
+    private List<String> roles() {
+        cluster.registry.spec();
+        return cluster.registry.rollouts().status("catalog").plan().versions().stream()
+                .map(entry -> entry.version() + " " + entry.role().label())
+                .toList();
+    }
+
     private void decide(RolloutAction action, String version) throws RolloutAction.Refused {
         cluster.registry.rollouts().decide("catalog", action, version, "alice", false, cluster.clock.instant());
         cluster.registry.rolloutsChanged();

@@ -639,7 +639,7 @@ class RolloutsTest {
     void notesAboutUnknownApplicationsAreLimitedAndForgotten() {
         RolloutState state = RolloutState.first(ApplicationVersion.of("1"), 1);
         for (int i = 0; i < 2 * Rollouts.MAX_EXPECTED; i++) {
-            a.rollouts.received("b", new RolloutMessage("app" + i, state));
+            a.rollouts.received("b", new RolloutMessage("app" + i, state, List.of()));
         }
         assertThat(a.rollouts.toSave()).hasSize(Rollouts.MAX_EXPECTED);
 

@@ -64,7 +64,7 @@ final class SimulatedBalancer {
                     own.getOrDefault(parts[0], settings)));
         }
         RolloutInput input = rollouts.input(settled, now);
-        RolloutSnapshot decided = input.of(APP).withVersions(offered, input);
+        RolloutSnapshot decided = input.of(APP).withVersions(offered, List::of, input);
         rollouts.apply(decided == RolloutSnapshot.NONE ? Map.of() : Map.of(APP, decided));
         return this;
     }

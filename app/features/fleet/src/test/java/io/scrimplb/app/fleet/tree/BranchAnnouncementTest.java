@@ -10,6 +10,9 @@ import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.app.routing.rollout.RolloutAction;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -84,6 +87,35 @@ class BranchAnnouncementTest {
 
         assertThat(top.upstream("shop").split().waits("2.0.0")).isTrue();
         assertThat(top.upstream("shop").split().waits("1.0.0")).isFalse();
+    }
+
+    @Test
+    void aReplacedVersionComesBackAtTheTopAfterAnEditAtTheLeafButNotAfterADrain() throws Exception {
+        Runnable announce = () -> {
+            leaf.announceTo(middle);
+            middle.announceTo(top);
+            top.cluster.registry.spec();
+        };
+        leaf.cluster.backend("a", SimulatedLevel.application("shop", "41", null));
+        leaf.cluster.backend("b", SimulatedLevel.application("shop", "42", null));
+        announce.run();
+        Rollouts rollouts = top.cluster.registry.rollouts();
+        rollouts.decide("shop", RolloutAction.PROMOTE, "42", "alice", false, top.cluster.clock.instant());
+
+        EndpointSpec old = leaf.upstream("shop").endpoints().get(0);
+        leaf.unfit.put(
+                new BranchAnnouncement.EndpointName("shop", old.member(), Endpoint.label(old.address())),
+                BranchAnnouncement.Fitness.OUT_OF_SERVICE);
+        announce.run();
+        leaf.unfit.clear();
+        announce.run();
+        assertThat(rollouts.status("shop").plan().versions())
+                .extracting(RolloutPlan.Entry::role)
+                .containsExactly(RolloutPlan.Role.SERVING, RolloutPlan.Role.REPLACED);
+
+        leaf.cluster.announce("b", SimulatedLevel.application("shop", "41", null));
+        announce.run();
+        assertThat(top.upstream("shop").split().waits("41")).isFalse();
     }
 
     @Test

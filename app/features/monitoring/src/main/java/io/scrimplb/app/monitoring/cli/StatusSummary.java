@@ -124,7 +124,7 @@ final class StatusSummary {
         return closed.isEmpty()
                 ? Optional.empty()
                 : Optional.of((closed.size() == 1 ? closed.get(0) + " is" : closed.size() + " applications are")
-                        + " closed for maintenance");
+                        + " closed for maintenance. To end it, run 'scrimp maintenance " + closed.get(0) + " off'");
     }
 
     /** Formats the number of members with a role, such as "2 backends". */

@@ -131,7 +131,8 @@ class StatusSummaryTest {
         ApplicationEntry shop = app("shop", figures(10, 10), Map.of("maintenance", 10.0), "");
 
         assertThat(StatusSummary.state(fleet(), shop)).isEqualTo("maintenance");
-        assertThat(StatusSummary.sentence(fleet(), List.of(shop))).isEqualTo("shop is closed for maintenance");
+        assertThat(StatusSummary.sentence(fleet(), List.of(shop)))
+                .isEqualTo("shop is closed for maintenance. To end it, run 'scrimp maintenance shop off'");
     }
 
     private static Status fleet(Problem... problems) {

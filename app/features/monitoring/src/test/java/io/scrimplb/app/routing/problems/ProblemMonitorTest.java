@@ -106,10 +106,14 @@ final class ProblemMonitorTest {
     }
 
     private void offer(String name, String id, int port, Map<EndpointFact, Instant> facts) {
+        offer(name, id, port, 100, facts);
+    }
+
+    private void offer(String name, String id, int port, int weight, Map<EndpointFact, Instant> facts) {
         var endpoint = new EndpointStatus(
                 "web1-" + id,
                 "192.168.1.10:" + port,
-                100,
+                weight,
                 null,
                 false,
                 0,
@@ -301,6 +305,41 @@ final class ProblemMonitorTest {
 
         shared = SharedConfigReader.read(Map.of("applications", Map.of("shop", "{\"maintenance\": {}}")))
                 .config();
+        assertThat(sentences()).isEmpty();
+    }
+
+    @Test
+    void theHintForADrainNamesOnlyTheCommandThatUndoesIt() {
+        join("a", Claims.UNLIMITED, "192.168.1.10");
+        offer("shop", "a", 2, Map.of(EndpointFact.DRAINING, now));
+        assertThat(sentences())
+                .singleElement()
+                .asString()
+                .contains("'scrimp drain shop --undo' on web1")
+                .doesNotContain("--backend");
+
+        String draining = "{\"state\": \"draining\"}";
+        String override = "{\"endpoints\": {\"192.168.1.10:2\": " + draining + "}}";
+        shared = SharedConfigReader.read(Map.of("applications", Map.of("shop", override)))
+                .config();
+        assertThat(sentences()).singleElement().asString().contains("'scrimp drain shop --undo --backend web1'");
+
+        shared = SharedConfigReader.read(Map.of("members", Map.of("web1", draining)))
+                .config();
+        assertThat(sentences())
+                .singleElement()
+                .asString()
+                .contains("'scrimp drain --undo --backend web1'")
+                .doesNotContain("drain shop");
+    }
+
+    @Test
+    void anApplicationIsDownWhileItsOnlyEndpointHasNoWeight() {
+        offer("shop", "a", 2, 0, Map.of());
+        assertThat(sentences()).singleElement().asString().startsWith("shop is down: web1:2 has the weight 0");
+
+        applications.clear();
+        offer("shop", "a", 2, 1, Map.of());
         assertThat(sentences()).isEmpty();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.rollout.service;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -7,6 +9,7 @@ import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.RolloutMessage.Reach;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.app.routing.rollout.SourceVersions;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
@@ -40,7 +43,8 @@ final class RolloutCodec {
             Reach reach,
             List<String> serving,
             Optional<Evidence> evidence,
-            Optional<Duration> knownFor) {
+            Optional<Duration> knownFor,
+            @JsonInclude(Include.NON_EMPTY) List<SourceVersions> sources) {
         RolloutMessage toMessage() {
             RolloutState state = new RolloutState(
                     Math.max(0, decidedAt),
@@ -54,7 +58,8 @@ final class RolloutCodec {
                     serving.stream().map(ApplicationVersion::of).toList(),
                     reach,
                     evidence.map(Evidence::toEvidence),
-                    knownFor.orElse(RolloutMessage.ALWAYS));
+                    knownFor.orElse(RolloutMessage.ALWAYS),
+                    sources);
         }
     }
 
@@ -117,8 +122,8 @@ final class RolloutCodec {
     private RolloutCodec() {}
 
     /**
-     * Encodes a message as one line without a line terminator. The line usually has a few hundred characters, and at
-     * most about ten thousand.
+     * Encodes a message as one line without a line terminator. A line for a peer usually has a few hundred characters,
+     * and at most about ten thousand.
      */
     static String write(RolloutMessage message) {
         RolloutState state = message.state();
@@ -139,7 +144,8 @@ final class RolloutCodec {
                 message.evidence().map(Evidence::of),
                 message.knownFor().compareTo(RolloutMessage.ALWAYS) < 0
                         ? Optional.of(message.knownFor())
-                        : Optional.empty()));
+                        : Optional.empty(),
+                message.sources()));
     }
 
     static List<RolloutMessage> read(String lines) {

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.app.routing.rollout.SourceVersions;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import java.io.IOException;
@@ -32,7 +33,10 @@ class SavedRolloutsTest {
             new RolloutState.Step(NEW, 1, 3),
             new TreeMap<>(Map.of(NEW, new Mark(Mark.Kind.HELD, "\"al\nice\" holds it", 4))),
             new TreeMap<>(Map.of(NEW, new Mark(Mark.Kind.LIFTED, "", 5))));
-    private static final RolloutMessage MESSAGE = new RolloutMessage("catalog", STATE);
+    private static final RolloutMessage MESSAGE = new RolloutMessage(
+            "catalog",
+            STATE,
+            List.of(new SourceVersions("web FILE /a.yaml", "web-1", List.of("1.0.1"), List.of("10.0.0.1:3000"))));
 
     @TempDir
     Path directory;
@@ -70,7 +74,8 @@ class SavedRolloutsTest {
                         List.of(),
                         RolloutMessage.Reach.UNKNOWN,
                         Optional.of(sent),
-                        RolloutMessage.ALWAYS)))
+                        RolloutMessage.ALWAYS,
+                        List.of())))
                 .get(0)
                 .evidence()
                 .orElseThrow()
