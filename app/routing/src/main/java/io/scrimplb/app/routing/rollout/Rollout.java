@@ -163,15 +163,23 @@ final class Rollout {
     private void followOutage(Duration elapsed, Rollouts.Traffic traffic, Instant now) {
         Outage outage = outage(traffic);
         downFor = outage == Outage.FAILED ? downFor.plus(elapsed) : Duration.ZERO;
-        boolean crashed = downFor.compareTo(GRACE) >= 0 && !reports.summary().mayAnswerElsewhere();
+        boolean crashed = downFor.compareTo(GRACE) >= 0;
         if ((outage == Outage.DRAINED || crashed) && !traffic.isHeld(application)) {
             // Only an operator brings back a version that was replaced: by a promotion, or by changing a source to it.
             plan().successors().stream()
                     .filter(entry -> entry.role() == RolloutPlan.Role.WAITING)
+                    .filter(entry -> outage == Outage.DRAINED || peersAllowTakeoverBy(entry.version()))
                     .filter(entry -> traffic.outage(application, entry.version()) == Outage.NONE)
                     .findFirst()
                     .ifPresent(entry -> change(RolloutAction.takenOver(state(), plan(), entry.version(), now)));
         }
+    }
+
+    /** Peers that already serve the successor, for example because they never knew the failed source, do not object. */
+    private boolean peersAllowTakeoverBy(ApplicationVersion successor) {
+        PeerReports.Summary peers = reports.summary();
+        return !peers.mayAnswerElsewhere()
+                || peers.serving().stream().allMatch(together -> together.contains(successor));
     }
 
     private Outage outage(Rollouts.Traffic traffic) {

@@ -345,6 +345,19 @@ class RolloutsTest {
     }
 
     @Test
+    void aLoadBalancerThatAloneRemembersACrashedSourceFollowsTheOthersToItsSuccessor() {
+        a.sees("1.0.0").meet(b.sees("1.0.0"));
+        a.sees("!1.0.0", "2.0.0");
+        b.sees("2.0.0");
+
+        for (int second = 0; second < 2 * Rollout.GRACE.toSeconds(); second++) {
+            a.pass(Duration.ofSeconds(1)).meet(b.pass(Duration.ofSeconds(1)));
+        }
+
+        assertThat(List.of(a.roles(), b.roles())).containsOnly("2.0.0 serving");
+    }
+
+    @Test
     void whatASilentLoadBalancerServedStopsCounting() {
         b.sees("2.0.0").meet(a.sees("1.0.0"));
 

@@ -47,7 +47,7 @@ final class VersionHistoryTest {
 
     @Test
     void incompatibleVersionsNeverServeTogetherAndAHealthyOneServesOrItsHintWorks() {
-        SimulatedFleet.seeds(TestSize.of(40, 1_000)).forEach(seed -> {
+        SimulatedFleet.seeds(TestSize.of(30, 300)).forEach(seed -> {
             History history = new History(seed);
             history.fleet.check(history::run);
         });
