@@ -149,6 +149,19 @@ final class VersionHistoryTest {
                 fleet.run(CALM_MILLIS);
                 checkCalm();
             }
+            provokeAComeback();
+        }
+
+        /** Random steps seldom restart the source of a replaced version and then lose its successor. */
+        private void provokeAComeback() {
+            site.machines.forEach(Machine::restart);
+            fleet.run(CALM_MILLIS);
+            Set<String> serving = serving();
+            site.machines.stream()
+                    .filter(machine -> machine.version != null && serving.contains(machine.version))
+                    .forEach(machine -> machine.setCrashed(true));
+            fleet.run(CALM_MILLIS);
+            checkCalm();
         }
 
         private void act(Machine machine) {
