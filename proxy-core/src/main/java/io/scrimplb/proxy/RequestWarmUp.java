@@ -172,8 +172,7 @@ final class RequestWarmUp {
         if (stop.getAsBoolean()) {
             end();
         } else if (!result.isDone()) {
-            loops.dialer()
-                    .connect(loops.loops().get(0), new Dial(proxy, limit, null), new Client(), failed -> end());
+            loops.dialer().connect(loops.loops().get(0), new Dial(proxy, limit, null), new Client(), failed -> end());
         }
     }
 

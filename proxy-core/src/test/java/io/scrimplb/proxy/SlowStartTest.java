@@ -25,7 +25,11 @@ final class SlowStartTest {
     private static final Duration LENGTH = Duration.ofMillis(50);
 
     private final CompiledUpstreams empty = CompiledUpstreams.none(
-            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, address -> Optional.empty(), System::nanoTime);
+            1,
+            new TlsContextFactory(List.of(TlsLibrary.JDK)),
+            EndpointTokens.OPEN,
+            address -> Optional.empty(),
+            System::nanoTime);
 
     private static List<UpstreamSpec> application(int... ports) {
         return application(LENGTH, ports);

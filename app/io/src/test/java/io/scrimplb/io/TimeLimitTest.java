@@ -45,7 +45,8 @@ final class TimeLimitTest {
     void aFutureIsAwaitedUntilTheLimit() throws Exception {
         Duration moment = Duration.ofMillis(1);
 
-        assertThat(TimeLimit.await(CompletableFuture.supplyAsync(() -> 1), NEVER)).isEqualTo(1);
+        assertThat(TimeLimit.await(CompletableFuture.supplyAsync(() -> 1), NEVER))
+                .isEqualTo(1);
         assertThatThrownBy(() -> TimeLimit.await(new CompletableFuture<>(), moment))
                 .isInstanceOf(TimeoutException.class);
         assertThat(TimeLimit.awaitOrElse(new CompletableFuture<>(), moment, "late"))

@@ -85,9 +85,8 @@ class FactsAndReportsTest extends ClusterTest {
                 .containsExactly("lb: [application blog: its domain is another's]"));
         lb.membership().report(web.id(), List.of());
 
-        await().untilAsserted(() -> assertThat(web.told().reports.stream().distinct())
-                .hasSize(2)
-                .endsWith("lb: []"));
+        await().untilAsserted(() ->
+                assertThat(web.told().reports.stream().distinct()).hasSize(2).endsWith("lb: []"));
         assertThat(other.told().reports).isEmpty();
     }
 

@@ -144,7 +144,9 @@ final class SpokeTunnel {
             ChannelFuture connecting = new Bootstrap()
                     .group(loop.executor())
                     .channel(NioSocketChannel.class)
-                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeouts.connect().toMillis()))
+                    .option(
+                            ChannelOption.CONNECT_TIMEOUT_MILLIS,
+                            Math.toIntExact(timeouts.connect().toMillis()))
                     .handler(handlers)
                     .connect(loadBalancer);
             loop.listen(connecting, done -> {

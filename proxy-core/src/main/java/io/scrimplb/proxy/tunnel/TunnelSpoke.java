@@ -152,8 +152,7 @@ public final class TunnelSpoke implements AutoCloseable {
     }
 
     private SpokeConnection begin(Channel channel, int slot, Runnable changed) {
-        SpokeConnection connection =
-                new SpokeConnection(
+        SpokeConnection connection = new SpokeConnection(
                 channel, slot, loops, timeouts.application(), this::flows, destinations, this::makeRoom, () -> {
                     inUse = streams(connections) > 0;
                     changed.run();

@@ -84,7 +84,9 @@ class ExpectContinueTest {
             exchange.send(200, bodyOf(exchange));
         });
 
-        assertThat(new int[] {client.responseHead().status(), client.responseHead().status()})
+        assertThat(new int[] {
+                    client.responseHead().status(), client.responseHead().status()
+                })
                 .containsExactlyInAnyOrder(103, 100);
         client.send("hello");
         assertThat(client.response().text()).isEqualTo("hello");

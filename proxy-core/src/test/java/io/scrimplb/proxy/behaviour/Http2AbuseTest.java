@@ -128,7 +128,9 @@ class Http2AbuseTest {
         }
 
         assertThat(attacker.ended()).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
-        assertThat(endpoint.clientRequests()).as("requests that reached the endpoint").isLessThan(300);
+        assertThat(endpoint.clientRequests())
+                .as("requests that reached the endpoint")
+                .isLessThan(300);
     }
 
     @Test

@@ -145,7 +145,8 @@ class ListenerTest {
     @Test
     void aPortThatWasTakenIsTriedAgainWithTheNextSpec() throws Exception {
         InetSocketAddress address;
-        try (ServerSocket taken = new ServerSocket(RefusingAddress.portForLater(), 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket taken =
+                new ServerSocket(RefusingAddress.portForLater(), 1, InetAddress.getLoopbackAddress())) {
             address = (InetSocketAddress) taken.getLocalSocketAddress();
             assertThat(proxy.startWith(webTo("a").http("taken", address).build()))
                     .hasSize(1);

@@ -30,8 +30,8 @@ class OutOfMemoryTest {
     };
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
-    private final ProxyEngine proxy =
-            with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1).withAccessLog(STARVED), new ProxyClock()));
+    private final ProxyEngine proxy = with(
+            ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1).withAccessLog(STARVED), new ProxyClock()));
 
     private <T extends AutoCloseable> T with(T one) {
         opened.push(one);

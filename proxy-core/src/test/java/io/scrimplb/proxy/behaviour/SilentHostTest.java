@@ -56,7 +56,10 @@ class SilentHostTest {
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
         proxy.server()
                 .prober()
-                .probe(endpoint, Duration.ofMillis(500), result -> accepted.complete(result == Prober.Result.LISTENING));
+                .probe(
+                        endpoint,
+                        Duration.ofMillis(500),
+                        result -> accepted.complete(result == Prober.Result.LISTENING));
         proxy.advanceUntil(accepted::isDone);
         return accepted.get();
     }

@@ -271,7 +271,8 @@ final class SpecBuilder {
     }
 
     ProxySpec build() {
-        TimeoutSpec timeouts = new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER, expectContinue);
+        TimeoutSpec timeouts =
+                new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER, expectContinue);
         return new ProxySpec(revision, listeners, routes, upstreams, tls, limits, timeouts, trusted);
     }
 

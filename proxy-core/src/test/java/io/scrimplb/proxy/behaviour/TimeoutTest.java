@@ -31,7 +31,8 @@ class TimeoutTest {
     private final RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
 
     private void runClockAfterFirstBytes() {
-        await().until(() -> proxy.server().traffic().listeners().iterator().next().bytesIn() > 0);
+        await().until(() ->
+                proxy.server().traffic().listeners().iterator().next().bytesIn() > 0);
         proxy.runClock();
     }
 

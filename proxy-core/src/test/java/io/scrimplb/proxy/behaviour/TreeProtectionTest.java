@@ -320,7 +320,7 @@ class TreeProtectionTest {
 
     /** Starts a child with one application behind it. */
     private EndpointSpec child(String name, Optional<Rewrites> announced, FilterSpec... filters) {
-        ProxyEngine child = 
+        ProxyEngine child =
                 parent.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1), parent::nanoTime));
         children.add(child);
         child.admitParents(NetworkSet.parse(List.of("127.0.0.1")));

@@ -191,7 +191,9 @@ final class UpstreamPreviewTest {
 
         assertTrue(upstream);
 
-        assertThat(new UpstreamPreview(upstream, new Request("/"), System.nanoTime()).step().endpoints())
+        assertThat(new UpstreamPreview(upstream, new Request("/"), System.nanoTime())
+                        .step()
+                        .endpoints())
                 .extracting(EndpointStep::candidate)
                 .containsExactly(true, false);
     }

@@ -87,8 +87,11 @@ final class OutlierDetectorTest {
 
     @Test
     void onlyAPartOfTheEndpointsMayBeAside() {
-        List<EndpointHealth> all =
-                List.of(new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime), new EndpointHealth(System::nanoTime));
+        List<EndpointHealth> all = List.of(
+                new EndpointHealth(System::nanoTime),
+                new EndpointHealth(System::nanoTime),
+                new EndpointHealth(System::nanoTime),
+                new EndpointHealth(System::nanoTime));
         EndpointHealth last = all.get(3);
 
         assertThat(OutlierDetector.mayEject(last, all, 50)).isTrue();

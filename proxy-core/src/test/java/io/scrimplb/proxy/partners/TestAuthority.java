@@ -45,9 +45,11 @@ import org.bouncycastle.util.io.pem.PemWriter;
 /** A certificate authority for tests, with clients that trust it. */
 public final class TestAuthority {
     /** Two primes for a key of 2,048 bits. A search for random ones takes up to several seconds. */
-    private static final BigInteger RSA_P = BigInteger.valueOf(3).shiftLeft(1022).add(BigInteger.valueOf(1037));
+    private static final BigInteger RSA_P =
+            BigInteger.valueOf(3).shiftLeft(1022).add(BigInteger.valueOf(1037));
 
-    private static final BigInteger RSA_Q = BigInteger.valueOf(7).shiftLeft(1021).add(BigInteger.valueOf(309));
+    private static final BigInteger RSA_Q =
+            BigInteger.valueOf(7).shiftLeft(1021).add(BigInteger.valueOf(309));
 
     /** For all tests that need no authority of their own. */
     public static final TestAuthority SHARED = new TestAuthority();

@@ -86,8 +86,7 @@ final class RecentTrafficTest {
         ApplicationCounters application = new ApplicationCounters("app", 1);
         application.countError(0, ErrorCause.RESPONSE_CUT, start);
 
-        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, start))
-                .isEqualTo(1);
+        assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, start)).isEqualTo(1);
         assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, start + 2 * RATE_NANOS))
                 .isZero();
     }

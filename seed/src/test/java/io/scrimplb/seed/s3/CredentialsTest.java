@@ -50,7 +50,8 @@ final class CredentialsTest {
     Path home;
 
     private final Map<String, String> variables = new HashMap<>();
-    private final Properties originalProperties = (Properties) System.getProperties().clone();
+    private final Properties originalProperties =
+            (Properties) System.getProperties().clone();
 
     @BeforeEach
     void hideTheSettingsOfThisMachine() {

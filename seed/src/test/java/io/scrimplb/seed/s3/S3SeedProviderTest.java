@@ -53,12 +53,7 @@ final class S3SeedProviderTest {
     static void startServerAndMakeBucket() throws Exception {
         server = new S3Server();
         BoundedHttpClient.Reply made = CLIENT.send(new S3Requests("eu-west-1")
-                        .signed(
-                                "PUT",
-                                URI.create(server.url() + "/seeds-bucket"),
-                                Map.of(),
-                                new byte[0],
-                                right().identity()));
+                .signed("PUT", URI.create(server.url() + "/seeds-bucket"), Map.of(), new byte[0], right().identity()));
         assertThat(made.status()).isEqualTo(200);
     }
 
@@ -160,12 +155,12 @@ final class S3SeedProviderTest {
     void aCorruptObjectCanBeOverwrittenUnderItsOwnVersion() throws Exception {
         S3SeedProvider provider = object("corrupt");
         BoundedHttpClient.Reply put = CLIENT.send(new S3Requests("eu-west-1")
-                        .signed(
-                                "PUT",
-                                URI.create(server.url() + "/seeds-bucket/corrupt"),
-                                Map.of(),
-                                "<html>".getBytes(StandardCharsets.UTF_8),
-                                right().identity()));
+                .signed(
+                        "PUT",
+                        URI.create(server.url() + "/seeds-bucket/corrupt"),
+                        Map.of(),
+                        "<html>".getBytes(StandardCharsets.UTF_8),
+                        right().identity()));
         assertThat(put.status()).isEqualTo(200);
         assertThatThrownBy(provider::read)
                 .isInstanceOfSatisfying(

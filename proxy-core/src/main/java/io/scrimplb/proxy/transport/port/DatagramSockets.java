@@ -297,7 +297,8 @@ public final class DatagramSockets implements BoundPort {
     private void read(boolean on) {
         reading = on;
         for (Loop loop : service.loops()) {
-            Future<?> changed = loop.executor().submit(() -> all().stream()
+            Future<?> changed = loop.executor()
+                    .submit(() -> all().stream()
                             .filter(socket ->
                                     socket.loop() == loop && socket.channel().isActive())
                             .forEach(socket -> socket.channel().config().setAutoRead(on)));

@@ -131,9 +131,7 @@ public final class RelayRig implements AutoCloseable, ByteRelay.Events {
     public void close() {
         server.close();
         for (Loop loop : loops.loops()) {
-            loop.executor()
-                    .submit(() -> relays.forEach(ByteRelay::abort))
-                    .syncUninterruptibly();
+            loop.executor().submit(() -> relays.forEach(ByteRelay::abort)).syncUninterruptibly();
         }
         loops.close();
     }

@@ -163,7 +163,8 @@ public final class MonitoringModule implements FeatureModule {
                 routing::isSettled,
                 events,
                 history,
-                new SavedHistory(balancer.files(), history, events, balancer.isReplacing(), Worker.named("history-remainder")),
+                new SavedHistory(
+                        balancer.files(), history, events, balancer.isReplacing(), Worker.named("history-remainder")),
                 () -> config.shared().closed(clock.instant()),
                 Worker.named("monitor"));
         Supplier<AlertConfig> alertConfig =

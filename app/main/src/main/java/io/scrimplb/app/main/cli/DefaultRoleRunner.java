@@ -70,9 +70,8 @@ final class DefaultRoleRunner implements RoleRunner {
             requireNoSharedSettings(state);
         }
         // Redeeming a new invitation can take any time, and clients must not hang meanwhile.
-        Map<ListenAddress, List<Integer>> opened = replaces || config.onlyOrchestrator() || joins
-                ? Map.of()
-                : ListenDefaults.openEarly(config.config());
+        Map<ListenAddress, List<Integer>> opened =
+                replaces || config.onlyOrchestrator() || joins ? Map.of() : ListenDefaults.openEarly(config.config());
         MemorySaver.start(
                 Role.LOAD_BALANCER, config.config().loadBalancer().limits().memory());
         return run(

@@ -59,7 +59,8 @@ class EarlierVersionIT {
         first.define("41");
         second.define("41");
         Waiting.until(
-                "both machines serve", () -> balancer.admin().usedEndpoints("app").size() == 2);
+                "both machines serve",
+                () -> balancer.admin().usedEndpoints("app").size() == 2);
 
         update("41", "42");
         update("42", "41");

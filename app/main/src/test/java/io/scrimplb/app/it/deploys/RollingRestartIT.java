@@ -50,7 +50,9 @@ class RollingRestartIT {
         for (String name : List.of("a", "b")) {
             Machine machine = new Machine(rig, directory.resolve(name));
             machine.config().put("provider", "file").put("cluster-secret", Site.SECRET);
-            machine.config().putObject("provider-config").put("path", site.seedFile().toString());
+            machine.config()
+                    .putObject("provider-config")
+                    .put("path", site.seedFile().toString());
             machines.add(machine);
             processes.add(machine.startBalancer());
         }

@@ -120,7 +120,8 @@ public record LoadBalancerConfig(
             Duration tunnelIdle,
             Duration drain) {
         public TimeoutSpec toSpec() {
-            return new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, drain, TimeoutSpec.EXPECT_CONTINUE);
+            return new TimeoutSpec(
+                    clientHeader, clientIdle, connect, firstByte, tunnelIdle, drain, TimeoutSpec.EXPECT_CONTINUE);
         }
     }
 }

@@ -201,7 +201,13 @@ public final class BalancerCore {
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
         this.tunnels = new TunnelledBackends(proxy, control);
         this.firstCatchUp = new FirstCatchUp(
-                identity.name(), identity.wasInvited(), state, control, registry, peers, Worker.named("first-catch-up"));
+                identity.name(),
+                identity.wasInvited(),
+                state,
+                control,
+                registry,
+                peers,
+                Worker.named("first-catch-up"));
         if (replacing) {
             readiness.markReplacing();
         } else if (listen.open()) {

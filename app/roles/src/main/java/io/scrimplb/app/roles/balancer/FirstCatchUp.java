@@ -123,8 +123,9 @@ final class FirstCatchUp implements Feature {
         peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting);
         if (waiting) {
             registry.setCaughtUp(false);
-            context.addProblems(() ->
-                    waiting && overdue ? control.status().registry().withClosedApplications(problem(marker)) : List.of());
+            context.addProblems(() -> waiting && overdue
+                    ? control.status().registry().withClosedApplications(problem(marker))
+                    : List.of());
             context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
             worker.after(USUAL_WAIT, () -> overdue = true);
             worker.execute(() -> polls = worker.repeat(POLL, () -> askPeers(context)));

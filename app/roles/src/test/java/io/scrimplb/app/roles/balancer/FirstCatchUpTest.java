@@ -92,7 +92,8 @@ class FirstCatchUpTest {
         fleet.run(10_000);
         assertThat(problems(invited)).contains("cluster port");
 
-        fleet.network.lose(message -> isAboutPasswords(message) || message.topic().startsWith("caught-up"));
+        fleet.network.lose(
+                message -> isAboutPasswords(message) || message.topic().startsWith("caught-up"));
         founder.start();
         fleet.run(10_000);
         assertThat(problems(invited)).contains("waiting for an answer").doesNotContain("cluster port");

@@ -82,7 +82,12 @@ class ListenDefaultsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"load-balancers.json, ''", "load-balancers.json, null", "load-balancers.json, {\"se", "not-caught-up, ''"})
+    @CsvSource({
+        "load-balancers.json, ''",
+        "load-balancers.json, null",
+        "load-balancers.json, {\"se",
+        "not-caught-up, ''"
+    })
     void itMayHaveAPeerIfItsRosterIsDamagedOrItHasYetToCatchUp(String file, String text) throws Exception {
         Rosters.save(directory.resolve("state"), "FORGOTTEN");
 

@@ -61,7 +61,8 @@ public record RolloutResources(RolloutService rollouts) {
             throw new IOException(e);
         } catch (TimeoutException e) {
             return Reply.text(
-                    504, "timed out after " + WAIT.toSeconds() + " s; check the application's status before you try again");
+                    504,
+                    "timed out after " + WAIT.toSeconds() + " s; check the application's status before you try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Reply.text(

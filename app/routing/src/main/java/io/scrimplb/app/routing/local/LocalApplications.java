@@ -105,7 +105,8 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
             return Map.of();
         }
         if (running == null) {
-            running = new ServedTargets(admission, directories.open(state), name -> held.contains(name), connectTimeout);
+            running =
+                    new ServedTargets(admission, directories.open(state), name -> held.contains(name), connectTimeout);
             served = running;
         }
         return running.serve(targets);

@@ -92,8 +92,7 @@ record Candidate(
                 ? Stream.of(new SourceName(definition.identity(), source().handle()))
                 : branch.sources().stream()
                         .map(below -> new SourceName(
-                                definition.identity() + ' ' + below.id(),
-                                source().handle() + ' ' + below.process()));
+                                definition.identity() + ' ' + below.id(), source().handle() + ' ' + below.process()));
     }
 
     /** Returns whether a filter responds to the requests, in place of an endpoint. */

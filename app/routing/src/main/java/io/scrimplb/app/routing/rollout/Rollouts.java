@@ -132,7 +132,8 @@ public final class Rollouts {
         for (var entry : decided.entrySet()) {
             expected.remove(entry.getKey());
             Rollout rollout = known.computeIfAbsent(
-                    entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, SourceHistory.EMPTY, awaitingPeers));
+                    entry.getKey(),
+                    name -> new Rollout(name, RolloutState.UNKNOWN, SourceHistory.EMPTY, awaitingPeers));
             if (rollout.apply(entry.getValue())) {
                 onServingChanged.run();
             }

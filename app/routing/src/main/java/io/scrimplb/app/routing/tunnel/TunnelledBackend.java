@@ -127,7 +127,8 @@ final class TunnelledBackend {
     }
 
     boolean needsTunnel() {
-        return announcement.applications().stream().anyMatch(application -> application.hasPort() && !isDirect(application));
+        return announcement.applications().stream()
+                .anyMatch(application -> application.hasPort() && !isDirect(application));
     }
 
     /** Returns true if no endpoint needs the tunnel. */

@@ -62,7 +62,8 @@ final class ApplicationChecksTest {
             exchange.close();
         });
         broken.start();
-        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {}, address -> Optional.empty(), NEVER)) {
+        try (ApplicationChecks checks =
+                new ApplicationChecks((name, ready) -> {}, address -> Optional.empty(), NEVER)) {
             Application blog = application(broken.getAddress().getPort(), "/blog", "{\"filters\":[" + filter + "]}");
             assertThat(checks.checkOnce(blog, broken.getAddress(), true).get().reason())
                     .contains("returned 500");

@@ -75,7 +75,11 @@ final class OidcLogin implements Login {
         this.sessions = new Sessions(login, config, context.secrets(), logouts::contains, clock);
         this.logouts = logouts;
         this.provider = new Provider(
-                login.name(), config, context.workers().apply("login-" + login.name()), clock, context.serviceTimeout());
+                login.name(),
+                config,
+                context.workers().apply("login-" + login.name()),
+                clock,
+                context.serviceTimeout());
         this.prefix = "/.scrimp/login/" + login.name();
         this.callback = prefix + "/callback";
         this.logout = prefix + "/logout";

@@ -53,7 +53,10 @@ final class CertificateSharing {
 
         Hello {
             addresses = addresses.stream().limit(MAX_ADDRESSES).collect(Collectors.toUnmodifiableSet());
-            due = due.stream().limit(MAX_DUE).filter(WantedCertificates::isIssuable).toList();
+            due = due.stream()
+                    .limit(MAX_DUE)
+                    .filter(WantedCertificates::isIssuable)
+                    .toList();
         }
     }
 

@@ -319,7 +319,11 @@ final class OrderLedger {
         hosts.put(
                 host,
                 host(host)
-                        .failed(failure.withReason(dispute.explain(objection)), true, obey(failure, nextCheck, now), now)
+                        .failed(
+                                failure.withReason(dispute.explain(objection)),
+                                true,
+                                obey(failure, nextCheck, now),
+                                now)
                         .withDispute(dispute, now));
     }
 

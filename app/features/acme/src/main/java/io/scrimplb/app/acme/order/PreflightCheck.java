@@ -138,7 +138,8 @@ final class PreflightCheck implements HostProbe {
             }
             // Port 80 says nothing about port 443 of our own address. Behind NAT it says little, so we find out once.
             return new Advice(
-                    inTurn, own.containsAll(resolved) ? Optional.empty() : byRequest.map(why -> new Objection(why, tried)));
+                    inTurn,
+                    own.containsAll(resolved) ? Optional.empty() : byRequest.map(why -> new Objection(why, tried)));
         }
         String foreign = byAddresses.get().explanation();
         if (result.outcome() == Outcome.OTHER) {
@@ -149,7 +150,8 @@ final class PreflightCheck implements HostProbe {
         }
         // There may be a proxy in front of us. A TLS-ALPN-01 challenge cannot pass through one that terminates TLS.
         if (result.outcome() == Outcome.UNKNOWN) {
-            String why = "we cannot tell whether http://" + host + " leads to the load balancers (" + result.detail() + ")";
+            String why =
+                    "we cannot tell whether http://" + host + " leads to the load balancers (" + result.detail() + ")";
             return new Advice(AcmeConfig.Challenge.HTTP_01, Optional.of(Objection.inconclusive(why)));
         }
         return new Advice(

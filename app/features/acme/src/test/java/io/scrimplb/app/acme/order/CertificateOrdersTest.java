@@ -41,13 +41,15 @@ class CertificateOrdersTest {
     Path directory;
 
     private final List<Thread> orderThreads = new CopyOnWriteArrayList<>();
-    private final AcmeWorkers workers = new AcmeWorkers(name -> {
-        Worker worker = Worker.named(name);
-        if (name.equals("acme-order")) {
-            orderThreads.add(worker.submit(Thread::currentThread).join());
-        }
-        return worker;
-    }, PATIENCE);
+    private final AcmeWorkers workers = new AcmeWorkers(
+            name -> {
+                Worker worker = Worker.named(name);
+                if (name.equals("acme-order")) {
+                    orderThreads.add(worker.submit(Thread::currentThread).join());
+                }
+                return worker;
+            },
+            PATIENCE);
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private AcmeState state;
     private boolean checks;
@@ -183,7 +185,13 @@ class CertificateOrdersTest {
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         return new CertificateOrders(
                 new OrderContext(
-                        settings, new AcmeClient(settings, NEVER), new LocalhostOnly(), state, sharing, publisher, workers),
+                        settings,
+                        new AcmeClient(settings, NEVER),
+                        new LocalhostOnly(),
+                        state,
+                        sharing,
+                        publisher,
+                        workers),
                 state,
                 sharing,
                 publisher,

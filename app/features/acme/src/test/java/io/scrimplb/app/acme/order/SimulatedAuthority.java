@@ -176,7 +176,8 @@ final class SimulatedAuthority implements AutoCloseable {
     }
 
     private static Request payload(String request) {
-        byte[] payload = Base64.getUrlDecoder().decode(Json.read(request, Signed.class).payload());
+        byte[] payload =
+                Base64.getUrlDecoder().decode(Json.read(request, Signed.class).payload());
         return Json.read(new String(payload, StandardCharsets.UTF_8), Request.class);
     }
 

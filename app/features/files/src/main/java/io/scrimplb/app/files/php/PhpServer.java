@@ -58,7 +58,6 @@ public final class PhpServer {
 
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
 
-
     private static final int MAX_LINE_CHARS = 1_000;
 
     private final String application;

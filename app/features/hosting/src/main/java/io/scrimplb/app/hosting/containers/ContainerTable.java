@@ -252,8 +252,8 @@ final class ContainerTable {
             return entry.labels;
         }
         return entries.values().stream()
-                .filter(other -> other.container.state().runs()
-                        && other.image.failure().isEmpty())
+                .filter(other ->
+                        other.container.state().runs() && other.image.failure().isEmpty())
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
                 .map(reason -> entry.labels.refused(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(

@@ -515,7 +515,8 @@ public final class ContainerWatcher implements AutoCloseable {
         if (!firstScanDone && outage.isEmpty()) {
             return;
         }
-        ContainerTable.Result result = firstScanDone ? table.result(clock.instant(), listed) : ContainerTable.Result.NONE;
+        ContainerTable.Result result =
+                firstScanDone ? table.result(clock.instant(), listed) : ContainerTable.Result.NONE;
         List<Problem> problems = new ArrayList<>(outage.stream().toList());
         undescribed.forEach((id, why) ->
                 problems.add(HostingProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));

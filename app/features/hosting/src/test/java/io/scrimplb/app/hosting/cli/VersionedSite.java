@@ -93,9 +93,7 @@ final class VersionedSite {
     }
 
     private void announce() {
-        fleet.hosts.stream()
-                .filter(host -> host.process() != null)
-                .forEach(host -> at(host).seeMachines());
+        fleet.hosts.stream().filter(host -> host.process() != null).forEach(host -> at(host).seeMachines());
     }
 
     final class Machine {
@@ -214,7 +212,9 @@ final class VersionedSite {
             return new Announcement(
                     revision,
                     null,
-                    Stream.concat(Stream.ofNullable(outgoing), Stream.ofNullable(version == null ? null : application()))
+                    Stream.concat(
+                                    Stream.ofNullable(outgoing),
+                                    Stream.ofNullable(version == null ? null : application()))
                             .toList());
         }
 
@@ -349,7 +349,9 @@ final class VersionedSite {
                     .changed();
             for (Member peer : view.others()) {
                 changed |= registry.applyAnnouncement(
-                        peer, new Announcement(1, null, List.of()), new MemberFacts(Claims.UNLIMITED, Optional.empty()));
+                        peer,
+                        new Announcement(1, null, List.of()),
+                        new MemberFacts(Claims.UNLIMITED, Optional.empty()));
             }
             for (Machine machine : machines) {
                 if (machine.kind == Origin.Kind.LEASE) {

@@ -253,13 +253,7 @@ public final class Alerts implements AutoCloseable {
             WebhookQueue queue = queues.remove(webhook);
             if (queue == null) {
                 queue = new WebhookQueue(
-                        webhook,
-                        self,
-                        client,
-                        settings.after().dividedBy(EVALUATIONS),
-                        worker,
-                        this::delivered,
-                        clock);
+                        webhook, self, client, settings.after().dividedBy(EVALUATIONS), worker, this::delivered, clock);
                 table.open().forEach(queue::add);
             }
             next.put(webhook, queue);

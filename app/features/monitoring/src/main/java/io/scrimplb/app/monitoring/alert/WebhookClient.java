@@ -28,8 +28,8 @@ public final class WebhookClient {
         CompletableFuture<BoundedHttpClient.Reply> reply = new CompletableFuture<>();
         calls.execute(() -> {
             try {
-                reply.complete(
-                        http().send(WebhookRequests.of(webhook, message, sender, timeout), WebhookResponse::limitBytes));
+                reply.complete(http().send(
+                                WebhookRequests.of(webhook, message, sender, timeout), WebhookResponse::limitBytes));
             } catch (IOException | RuntimeException | Error e) {
                 reply.completeExceptionally(e);
             }

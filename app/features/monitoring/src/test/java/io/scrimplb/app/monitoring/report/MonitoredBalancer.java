@@ -68,8 +68,7 @@ final class MonitoredBalancer {
     /** Load balancers by name, which all answer in time, however busy this machine is. */
     static Map<String, MonitoredBalancer> join(SimulatedNetwork network, String... names) {
         return Stream.of(names)
-                .collect(Collectors.toMap(
-                        name -> name, name -> new MonitoredBalancer(network, name, NEVER)));
+                .collect(Collectors.toMap(name -> name, name -> new MonitoredBalancer(network, name, NEVER)));
     }
 
     /** @param limit how long it waits for the others */

@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.process.watchdog;
 
-import io.scrimplb.io.TimeLimit;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -56,7 +56,8 @@ class TimeLimitedReaderTest {
     @Test
     void passesOnExceptions() {
         assertThatIOException()
-                .isThrownBy(() -> new TimeLimitedReader(NEVER, 1).read(() -> Files.readString(directory.resolve("none"))))
+                .isThrownBy(
+                        () -> new TimeLimitedReader(NEVER, 1).read(() -> Files.readString(directory.resolve("none"))))
                 .isInstanceOf(NoSuchFileException.class);
     }
 

@@ -41,7 +41,8 @@ public interface Actuator {
             case PROCESS -> new ProcessActuator(directory);
             case DIGITALOCEAN ->
                 new DigitalOceanActuator(api(config, "https://api.digitalocean.com/v2", http.get()), config.server());
-            case HETZNER -> new HetznerActuator(api(config, "https://api.hetzner.cloud/v1", http.get()), config.server());
+            case HETZNER ->
+                new HetznerActuator(api(config, "https://api.hetzner.cloud/v1", http.get()), config.server());
         };
     }
 

@@ -113,7 +113,8 @@ public final class Orchestrator implements AutoCloseable {
                 .flatMap(rule -> rule.query().stream())
                 .distinct()
                 .toList();
-        this.prometheus = config.prometheus().map(server -> new PrometheusQueries(server, queries, BoundedHttpClient.remote()));
+        this.prometheus =
+                config.prometheus().map(server -> new PrometheusQueries(server, queries, BoundedHttpClient.remote()));
         LedgerStore ledgers = database.isPresent() ? database.get() : local.orElseThrow();
         this.controller =
                 new ScalingController(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);

@@ -178,7 +178,9 @@ public final class EngineClient implements AutoCloseable {
                     public void channelActive(ChannelHandlerContext ctx) {
                         if (forwarded) {
                             var unused = loop.schedule(
-                                    () -> answer.complete(Answer.OPEN), forwarderWait.toMillis(), TimeUnit.MILLISECONDS);
+                                    () -> answer.complete(Answer.OPEN),
+                                    forwarderWait.toMillis(),
+                                    TimeUnit.MILLISECONDS);
                         } else {
                             answer.complete(Answer.OPEN);
                         }
