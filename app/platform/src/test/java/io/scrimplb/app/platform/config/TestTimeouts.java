@@ -8,7 +8,7 @@ import java.util.Map;
 /** Timeouts of the proxy that do not expire during a test. */
 public final class TestTimeouts {
     /** For a test that makes the spec of a proxy itself. */
-    public static final TimeoutSpec SPEC = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
+    public static final TimeoutSpec SPEC = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
 
     /** The environment with which to load the configuration of a load balancer that a test starts in its own JVM. */
     public static final Map<String, String> ENVIRONMENT = Map.of(

@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.platform.process.TimeLimit;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
 import java.time.Duration;
 import java.time.Instant;

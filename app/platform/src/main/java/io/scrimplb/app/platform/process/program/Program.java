@@ -1,6 +1,6 @@
 package io.scrimplb.app.platform.process.program;
 
-import io.scrimplb.app.platform.process.TimeLimit;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
