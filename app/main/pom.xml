@@ -184,8 +184,8 @@
                     <Implementation-Title>Scrimp LB</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                    <!-- For Netty's direct memory (see Main). -->
-                    <Add-Opens>java.base/java.nio</Add-Opens>
+                    <!-- For Netty's direct memory (see Main), and for OwnHostName. -->
+                    <Add-Opens>java.base/java.nio java.base/java.net</Add-Opens>
                     <Multi-Release>true</Multi-Release>
                   </manifestEntries>
                 </transformer>

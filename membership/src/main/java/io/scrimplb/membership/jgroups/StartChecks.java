@@ -45,7 +45,7 @@ final class StartChecks {
     /**
      * Initializes JGroups, and returns a warning if its host name lookup was slow.
      *
-     * <p>JGroups always resolves the local host name during class loading, although we do not need the result. The
+     * <p>JGroups resolves the local host name during class loading, unless {@code OwnHostName} can prevent it. The
      * lookup can take eleven seconds if DNS is down and the name is missing from the hosts file.
      *
      * @param first a task that must run before JGroups is used

@@ -53,6 +53,8 @@ public final class SafeMessages extends MessageFactory {
         System.setProperty(FILTER_PROPERTY, NOTHING);
         System.setProperty(Global.MAGIC_NUMBER_FILE, MAGIC_NUMBERS);
         System.setProperty(Global.PROTOCOL_ID_FILE, PROTOCOL_IDS);
+        // LogFactory is the first class that would cause the lookup.
+        OwnHostName.initializeWithoutLookup();
         LogFactory.setCustomLogFactory(JGroupsLog.factory());
         synchronized (SafeMessages.class) {
             creators[Message.BYTES_MSG] = BoundedBytes::new;

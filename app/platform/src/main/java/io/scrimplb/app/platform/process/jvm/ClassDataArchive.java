@@ -151,6 +151,7 @@ public final class ClassDataArchive {
                 "-XX:+UseSerialGC",
                 // Repeat the Add-Opens entry of the jar's manifest, which the JVM ignores when started with -cp.
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "--add-opens=java.base/java.net=ALL-UNNAMED",
                 "-cp",
                 jar.toString(),
                 TRAINING_RUN));
