@@ -7,8 +7,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Waits for what another process does. */
 public final class Waiting {
@@ -86,8 +88,14 @@ public final class Waiting {
 
     /** Until a request through a listener gets the expected body. */
     public static Duration routed(int port, String host, String body) {
-        return timed(
-                host + " at " + port + " answers " + body,
-                () -> HttpClientConnection.get(port, host, "/").body().equals(body));
+        AtomicReference<HttpClientConnection.Reply> last = new AtomicReference<>();
+        try {
+            return timed(host + " at " + port + " answers " + body, () -> {
+                last.set(HttpClientConnection.get(port, host, "/"));
+                return last.get().body().equals(body);
+            });
+        } catch (ConditionTimeoutException e) {
+            throw new ConditionTimeoutException(e.getMessage() + " The last reply was " + last.get(), e);
+        }
     }
 }
