@@ -39,6 +39,7 @@ class ExpectContinueTest {
         }
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(application));
         proxy.start(SpecBuilder.webTo(endpoint.address()).expectContinue(expectContinue));
+        proxy.runClock();
         return announceUpload(proxy.client());
     }
 
