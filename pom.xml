@@ -489,8 +489,8 @@
             <argLine>${scrimp.test.jvm} -Djdk.net.hosts.file=/etc/hosts</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
-            <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
-            <forkCount>6</forkCount>
+            <!-- Many tests of the proxy wait for its next check of the timeouts, so it has more virtual machines than cores. -->
+            <forkCount>4</forkCount>
             <!-- The same on every machine, and no long class happens to be the last. -->
             <runOrder>alphabetical</runOrder>
             <!-- For all tests of a process together. Each test has its own limit. -->

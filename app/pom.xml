@@ -26,8 +26,6 @@
   <properties>
     <!-- The tests of all modules run in this directory, because they read docs and dist, and start target/scrimp-proxy.jar. -->
     <scrimp.test.directory>${project.basedir}/..</scrimp.test.directory>
-    <!-- The tests wait for timers about two thirds of their time. .ci/full takes fewer virtual machines, because it measures time. -->
-    <scrimp.test.forks>4</scrimp.test.forks>
   </properties>
 
   <dependencies>
@@ -54,7 +52,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <workingDirectory>${scrimp.test.directory}</workingDirectory>
-          <forkCount>${scrimp.test.forks}</forkCount>
+          <!-- These tests mostly compute, so further virtual machines would only load and compile the same classes again. -->
+          <forkCount>2</forkCount>
         </configuration>
       </plugin>
       <plugin>

@@ -62,7 +62,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- This module is built beside proxy-core (.mvn/maven.config), which takes longer. -->
-          <forkCount>3</forkCount>
+          <forkCount>2</forkCount>
         </configuration>
       </plugin>
     </plugins>

@@ -247,6 +247,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.SLOW)
     void plainFramesAreOnlyAnsweredThatASecretIsRequired() throws Exception {
         cluster(true);
         RawPeer peer = attacker(RawPeer.plain(port(lb1)));

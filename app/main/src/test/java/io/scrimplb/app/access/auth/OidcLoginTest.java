@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** OpenID Connect through a load balancer in this process, with the published ways around it in other proxies. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag(Part.SLOW)
 class OidcLoginTest {
 
     private static final String WIKI = "https://wiki.test/";
@@ -546,7 +547,6 @@ class OidcLoginTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void sessionsGoOnWhileTheProviderIsAway() throws IOException {
         logIn(WIKI);
         provider.away = true;

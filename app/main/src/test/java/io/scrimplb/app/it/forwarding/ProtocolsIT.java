@@ -50,6 +50,7 @@ class ProtocolsIT {
     private final int port = Ports.listen();
 
     @Test
+    @Tag(Part.SLOW)
     void applicationsAreSpokenWithAsTheirFilesSay() throws Exception {
         TestCertificateAuthority.Issued raw = OWN.issue("raw.test");
         Path apps = Files.createDirectory(directory.resolve("apps.d"));

@@ -6,12 +6,15 @@ import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.io.Json;
 import java.nio.file.Path;
 import java.util.Map;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The proxy is updated at most ten times a second, so changes in quick succession show an early acknowledgement. */
+@Tag(Part.SLOW)
 class AcknowledgedPasswordTest {
     /** The hash of "secret". */
     private static final String HASH = "$2y$04$d9iTmJH4dTLNodKyL9UN/O6uG4sC0J1mSu57xezTwM10VXPGkQnvS";

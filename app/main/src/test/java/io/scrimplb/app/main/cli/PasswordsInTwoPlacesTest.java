@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A request carries one password, so it must never meet two checks. */
+@Tag(Part.SLOW)
 class PasswordsInTwoPlacesTest {
     /** The hash of "secret". */
     private static final String HASH = "$2y$04$d9iTmJH4dTLNodKyL9UN/O6uG4sC0J1mSu57xezTwM10VXPGkQnvS";
@@ -72,7 +73,6 @@ class PasswordsInTwoPlacesTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void aChangedPasswordThatIsNotInForceIsReportedAndUnsetReturnsToIt() throws Exception {
         announce(ANNA);
         put(OVERRIDE, "'password': ['anna:%1$s', 'bob:%1$s'], 'replace': ['password']".formatted(HASH));

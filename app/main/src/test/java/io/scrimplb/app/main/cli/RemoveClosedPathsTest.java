@@ -46,6 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A protected path never falls to the site that answers for every host. Load balancers and backends run in this JVM. */
+@Tag(Part.SLOW)
 class RemoveClosedPathsTest {
     private static final String PROTECTED =
             "name: admin, domains: a.test, paths: /admin, filters: [{allow: 192.0.2.0/24}]";
@@ -211,7 +212,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void whileAContainerEngineIsDownAClosedPathNamesItAsTheLikelyCause() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
@@ -236,7 +236,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void anOlderContainerStaysOutAfterTheNewerOneIsDeletedAndEverythingRestarts() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         ScriptedEngine engine = new ScriptedEngine(directory);
@@ -281,7 +280,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void anOpenApplicationThatWasWaitingStillWaitsAfterARestart() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
@@ -340,7 +338,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void aBackendReopensItsPathOnBothLoadBalancersButNotByRemovingIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Host host = new Host();
@@ -365,7 +362,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void aLoadBalancerThatJoinsLaterKeepsThePathClosedAndOneThatMissedTheCommandReopensIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Path file = define(first.apps, PROTECTED);
@@ -384,7 +380,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    @Tag(Part.SLOW)
     void aParentKeepsClosedWhatOnlyItsChildKnewToBeProtected() throws Exception {
         assumeModules(FLEET);
         Balancer parent = new Balancer("parent", "top");

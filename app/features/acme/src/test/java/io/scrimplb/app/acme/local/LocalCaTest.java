@@ -151,6 +151,7 @@ class LocalCaTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{", "END PRIVATE"})
+    @Tag(Part.SLOW)
     void aDamagedRootIsReplacedOnlyOnRequest(String lostText) throws Exception {
         start(first);
         Path file = first.process().files.path(LocalCa.FILE);

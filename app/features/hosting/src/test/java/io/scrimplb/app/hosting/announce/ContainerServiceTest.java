@@ -8,10 +8,13 @@ import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import java.nio.file.Path;
 import java.util.List;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which containers sleep and wake, with a scripted engine. */
+@Tag(Part.SLOW)
 class ContainerServiceTest {
     @TempDir
     Path directory;
