@@ -16,8 +16,6 @@
   <properties>
     <!-- The jar is app/target/scrimp-proxy.jar. -->
     <scrimp.output>${project.basedir}/../target</scrimp.output>
-    <!-- No other module is tested at the same time. -->
-    <scrimp.test.forks>5</scrimp.test.forks>
   </properties>
 
   <dependencies>

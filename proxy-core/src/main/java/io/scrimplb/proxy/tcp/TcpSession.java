@@ -186,7 +186,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     /**
      * Called while the session waits for an endpoint. Connects if an endpoint has become available, or ends the session
-     * if the wait has timed out.
+     * if the wait has timed out or its application is gone.
      */
     private void recheck() {
         Channel from = client;
@@ -199,9 +199,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             return;
         }
         Upstream now = context.snapshot().upstreams().get(before.name());
-        if (now != null && !now.takesOverFrom(before)) {
+        if (now == null || !now.takesOverFrom(before)) {
             end(ErrorCause.NO_ENDPOINT);
-        } else if (now != null && attempt.recheck(now)) {
+        } else if (attempt.recheck(now)) {
             upstream = now;
             goOn(from, now);
         }

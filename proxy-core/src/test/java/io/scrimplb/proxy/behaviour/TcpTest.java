@@ -5,6 +5,7 @@ import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.partners.BodyBytes;
@@ -327,6 +328,22 @@ class TcpTest {
         echo.close();
 
         assertThat(client.closedWithin(PROMPTLY)).isTrue();
+    }
+
+    @Test
+    void aQueuedSessionEndsWhenItsApplicationIsRemoved() throws Exception {
+        proxy.start(SpecBuilder.tcpTo(echo.address()).queue(new QueueSpec(1, 100, Duration.ofSeconds(5))));
+        RawClient served = connect().send("hello");
+        assertThat(served.exactText(5)).isEqualTo("hello");
+        connect();
+        await().until(() -> proxy.server().activeExchanges() == 2);
+
+        proxy.swap(SpecBuilder.web());
+        served.close();
+
+        await().until(() -> proxy.server().activeExchanges() <= 1);
+        proxy.passTime(Duration.ofSeconds(10));
+        assertThat(proxy.server().activeExchanges()).isZero();
     }
 
     @Test

@@ -46,6 +46,6 @@ public final class Dig {
     }
 
     private String run(Stream<String> arguments) throws IOException {
-        return Program.run(Stream.concat(command.stream(), arguments).toList(), PATIENCE);
+        return Program.outputOf(Stream.concat(command.stream(), arguments).toList(), PATIENCE);
     }
 }

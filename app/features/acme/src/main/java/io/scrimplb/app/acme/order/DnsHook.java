@@ -53,8 +53,8 @@ record DnsHook(Path program, Duration longest) implements DnsSolver {
 
     private void run(String action, String name, String value) throws IOException, InterruptedException {
         try {
-            String output = Program.run(List.of(program.toString(), action, name, value), longest);
-            log.debug("acme.dns-hook {} {} done: {}", action, name, OrderFailure.excerpt(output));
+            Program.run(List.of(program.toString(), action, name, value), longest);
+            log.debug("acme.dns-hook {} {} done", action, name);
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();

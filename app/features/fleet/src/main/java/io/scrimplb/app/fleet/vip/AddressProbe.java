@@ -128,6 +128,6 @@ final class AddressProbe {
     }
 
     private static String neighbours(String arguments) throws IOException {
-        return Program.run(List.of(("ip neigh " + arguments).split(" ", -1)), LONGEST);
+        return Program.outputOf(List.of(("ip neigh " + arguments).split(" ", -1)), LONGEST);
     }
 }

@@ -89,7 +89,7 @@ final class KernelAddresses {
 
     private static String tool(String debianPackage, String... command) throws IOException {
         try {
-            return Program.run(List.of(command), LONGEST);
+            return Program.outputOf(List.of(command), LONGEST);
         } catch (IOException e) {
             throw new IOException(e.getMessage() + "; install the package " + debianPackage, e);
         }
@@ -161,7 +161,7 @@ final class KernelAddresses {
         for (Address address : addresses) {
             String command = "ip -6 -oneline address show dev " + device + " to " + address + " -deprecated";
             if (isIpv6(address)
-                    && !Program.run(List.of(command.split(" ", -1)), LONGEST).isEmpty()) {
+                    && !Program.outputOf(List.of(command.split(" ", -1)), LONGEST).isEmpty()) {
                 routed.add(address);
             }
         }

@@ -53,7 +53,7 @@ public record SystemdUnit(String unit) implements Service {
 
     private String run(String verb) throws IOException {
         try {
-            return Program.run(List.of("systemctl", verb, unit, "--no-ask-password"), LIMIT);
+            return Program.outputOf(List.of("systemctl", verb, unit, "--no-ask-password"), LIMIT);
         } catch (IOException e) {
             if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
                 throw new IOException(

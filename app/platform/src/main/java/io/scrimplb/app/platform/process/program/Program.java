@@ -1,14 +1,15 @@
 package io.scrimplb.app.platform.process.program;
 
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,9 +21,6 @@ public final class Program {
     private static final int MAX_OUTPUT_BYTES = 2_000;
 
     private static final int MAX_QUOTED_CHARACTERS = 500;
-
-    /** How often the output is read while we wait, so that a full pipe does not block the program. */
-    private static final long READ_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** Thrown if a program exits with a status other than 0. */
     public static final class ExitException extends IOException {
@@ -42,7 +40,8 @@ public final class Program {
 
     private final String call;
     private final Process process;
-    private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
+    private final StringBuffer captured = new StringBuffer();
+    private final CompletableFuture<Boolean> outputEnded = new CompletableFuture<>();
 
     private Program(String call, Process process) {
         this.call = call;
@@ -58,15 +57,28 @@ public final class Program {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
         try {
-            return new Program(String.join(" ", command), builder.start());
+            Program program = new Program(String.join(" ", command), builder.start());
+            var unused = Worker.runOnce("program", program::read).thenRun(() -> program.outputEnded.complete(true));
+            return program;
         } catch (IOException e) {
             throw new IOException(command.get(0) + " cannot be started: " + e.getMessage(), e);
         }
     }
 
     /** Starts a program and waits for it; see {@link #finish}. */
-    public static String run(List<String> command, Duration limit) throws IOException {
-        return start(command).finish(limit);
+    public static void run(List<String> command, Duration limit) throws IOException {
+        start(command).finish(limit);
+    }
+
+    /**
+     * Like {@link #run}, but also waits for the end of the output, which a background job of the program would keep open.
+     *
+     * @return the beginning of the output, as a single line
+     */
+    public static String outputOf(List<String> command, Duration limit) throws IOException {
+        Program program = start(command);
+        program.finish(limit);
+        return program.awaitOutput(limit);
     }
 
     public boolean isAlive() {
@@ -82,27 +94,28 @@ public final class Program {
     /**
      * Closes the program's input and waits for it to exit. On timeout, the program and its descendants are killed.
      *
-     * @return the beginning of the output, as a single line
      * @throws IOException unless the program exits with status 0 in time; the one-line message includes its output
      */
-    public String finish(Duration limit) throws IOException {
+    public void finish(Duration limit) throws IOException {
+        TimeLimit time = new TimeLimit(limit);
         boolean ended = false;
         try {
             closeInput();
-            ended = awaitExit(limit);
+            do {
+                ended = process.waitFor(time.nextWait().toNanos(), TimeUnit.NANOSECONDS);
+            } while (!ended && !time.isOver());
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("'" + call + "' was interrupted");
+            throw interrupted();
         } finally {
             if (!ended) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
                 process.destroyForcibly();
             }
         }
-        String output = UntrustedText.oneLine(captured.toString(StandardCharsets.UTF_8));
         if (ended && process.exitValue() == 0) {
-            return output;
+            return;
         }
+        String output = awaitOutput(time.left());
         String message = "'" + call + "' "
                 + (ended
                         ? "exited with status " + process.exitValue()
@@ -120,16 +133,25 @@ public final class Program {
     public int stopAfter(Duration limit) throws IOException {
         closeInput();
         try {
-            if (!awaitExit(limit)) {
+            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.toHandle().destroy();
             }
             return process.waitFor(1, TimeUnit.SECONDS) ? process.exitValue() : 137;
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("'" + call + "' was interrupted");
+            throw interrupted();
         } finally {
             process.destroyForcibly();
         }
+    }
+
+    private String awaitOutput(Duration limit) {
+        TimeLimit.awaitOrElse(outputEnded, limit, false);
+        return UntrustedText.oneLine(captured.toString());
+    }
+
+    private InterruptedIOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("'" + call + "' was interrupted");
     }
 
     private void closeInput() {
@@ -141,23 +163,16 @@ public final class Program {
         }
     }
 
-    /** Returns whether the program has exited in time. If so, all its output has been read. */
-    private boolean awaitExit(Duration limit) throws InterruptedException {
-        TimeLimit time = new TimeLimit(limit);
-        boolean ended;
-        do {
-            ended = process.waitFor(Math.min(READ_PAUSE_NANOS, time.nextWait().toNanos()), TimeUnit.NANOSECONDS);
-            readAvailable();
-        } while (!ended && !time.isOver());
-        return ended;
-    }
-
-    /** Does not wait for the end of the output, because a child of the program may keep the pipe open indefinitely. */
-    private void readAvailable() {
-        try {
-            InputStream from = process.getInputStream();
-            byte[] bytes = from.readNBytes(from.available());
-            captured.write(bytes, 0, Math.min(bytes.length, MAX_OUTPUT_BYTES - captured.size()));
+    /** Reads to the end, so that the program is never blocked by a full pipe. */
+    private void read() {
+        byte[] buffer = new byte[1024];
+        try (InputStream from = process.getInputStream()) {
+            for (int read = from.read(buffer); read >= 0; read = from.read(buffer)) {
+                int kept = Math.min(read, MAX_OUTPUT_BYTES - captured.length());
+                if (kept > 0) {
+                    captured.append(new String(buffer, 0, kept, StandardCharsets.UTF_8));
+                }
+            }
         } catch (IOException e) {
             // The program was killed. Keep the output captured so far.
         }
