@@ -1,9 +1,9 @@
 package io.scrimplb.app.roles.balancer;
 
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.proxy.ProxyEngine;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -62,14 +62,12 @@ final class LateListening {
     /** Opens the ports as soon as the gate lets clients in. Blocks until then. */
     void listen() {
         if (refusing) {
-            gate.opened()
-                    .thenCompose(open -> {
-                        proxy.setRefusingClients(false);
-                        control.applyAgain();
-                        return control.change(registry -> false);
-                    })
-                    .completeOnTimeout(control.status(), MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            var listening = gate.opened().thenCompose(open -> {
+                proxy.setRefusingClients(false);
+                control.applyAgain();
+                return control.change(registry -> false);
+            });
+            TimeLimit.awaitOrElse(listening, MAX_WAIT, control.status());
         }
     }
 }

@@ -23,6 +23,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.BindException;
@@ -46,8 +47,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -122,7 +121,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private final InstantSource clock;
     private final Duration firstResultWait;
     private final Worker worker = Worker.named("containers");
-    private final CountDownLatch settled = new CountDownLatch(1);
+    private final CompletableFuture<Boolean> settled = new CompletableFuture<>();
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile List<String> unconfirmedRoutes = List.of();
     private volatile List<Container> containers = List.of();
@@ -199,11 +198,7 @@ public final class ContainerWatcher implements AutoCloseable {
             consumer = changed;
             connect();
         });
-        try {
-            var unused = settled.await(firstResultWait.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        TimeLimit.awaitOrElse(settled, firstResultWait, false);
     }
 
     /** Returns the IDs of an application's running and stopped containers, oldest first. */
@@ -466,7 +461,7 @@ public final class ContainerWatcher implements AutoCloseable {
         if (!listed && !firstScanDone) {
             // Results are normally published only after all containers have been inspected. Limit that wait, so that
             // one slow inspection cannot hold up all applications.
-            worker.after(firstResultWait, () -> {
+            worker.afterTimeout(firstResultWait, () -> {
                 firstScanDone = true;
                 update();
             });
@@ -530,7 +525,7 @@ public final class ContainerWatcher implements AutoCloseable {
             published = next;
             consumer.accept(result.applications(), problems);
         }
-        settled.countDown();
+        settled.complete(true);
     }
 
     /**
