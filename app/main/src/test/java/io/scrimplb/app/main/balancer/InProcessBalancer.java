@@ -125,12 +125,9 @@ public final class InProcessBalancer implements AutoCloseable {
     }
 
     public Response admin(String line, String body, String token) throws IOException {
-        return send(
-                new Socket(HERE, running.adminAddress().orElseThrow().getPort()),
-                "localhost",
-                line,
-                body,
-                bearer(token));
+        int port = running.adminAddress().orElseThrow().getPort();
+        return LoginTimeouts.repeatIfExpired(
+                () -> send(new Socket(HERE, port), "localhost", line, body, bearer(token)), Response::body);
     }
 
     public Response plain(String host, String line, String... headers) throws IOException {
@@ -139,7 +136,7 @@ public final class InProcessBalancer implements AutoCloseable {
 
     /** Fails unless the certificate is trusted for that host. */
     public Response secure(String host, String line, String body, String... headers) throws IOException {
-        return send(connect(host), host, line, body, headers);
+        return LoginTimeouts.repeatIfExpired(() -> send(connect(host), host, line, body, headers), Response::body);
     }
 
     public SSLSocket connect(String host) throws IOException {

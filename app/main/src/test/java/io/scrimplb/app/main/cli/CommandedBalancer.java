@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.main.balancer.LoginTimeouts;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.config.Overrides;
@@ -18,9 +19,7 @@ import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -118,14 +117,17 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** Returns the status that a client gets for {@code a.test} with this {@code USER:PASSWORD}. */
     int status(String login) throws IOException {
+        String response = LoginTimeouts.repeatIfExpired(() -> get(login), text -> text);
+        return Integer.parseInt(response.split(" ", -1)[1]);
+    }
+
+    private String get(String login) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(PATIENCE_MILLIS);
             String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-            socket.getOutputStream()
-                    .write(("GET / HTTP/1.1\r\nHost: a.test\r\nAuthorization: Basic " + encoded + "\r\n\r\n")
-                            .getBytes(StandardCharsets.UTF_8));
-            var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            return Integer.parseInt(in.readLine().split(" ", -1)[1]);
+            String head = "GET / HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
+            socket.getOutputStream().write((head + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 

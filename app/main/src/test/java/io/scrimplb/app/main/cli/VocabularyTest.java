@@ -12,6 +12,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.main.balancer.LoginTimeouts;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.TestTimeouts;
@@ -287,6 +288,10 @@ class VocabularyTest {
     }
 
     private static String get(int port, String name, String path, String... headers) throws IOException {
+        return LoginTimeouts.repeatIfExpired(() -> getOnce(port, name, path, headers), text -> text);
+    }
+
+    private static String getOnce(int port, String name, String path, String... headers) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(PATIENCE_MILLIS);
             List<String> lines = new ArrayList<>(List.of(
