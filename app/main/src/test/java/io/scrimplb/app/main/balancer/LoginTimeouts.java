@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /**
- * Keeps the time limits of logins from deciding a test of a whole load balancer, where no setting changes them. A request
- * is sent again only if it took so long that a limit can have expired, and got the refusal that such a limit causes.
+ * Keeps the time limits of logins from deciding a test of a whole load balancer, where no setting changes them. A
+ * request is sent again only if it took long enough for a limit to expire, and got the refusal that this causes.
  * Every other response counts at once, in particular one that admits the client.
  */
 public final class LoginTimeouts {
