@@ -42,7 +42,6 @@ final class AcmeMembers {
         private @Nullable PublicKey key;
         private @Nullable Instant helloSentAt;
         private Set<InetAddress> addresses = Set.of();
-        private List<String> dueHosts = List.of();
         private boolean complete;
 
         private long confirmed = Long.MIN_VALUE;
@@ -135,24 +134,6 @@ final class AcmeMembers {
             other.key = key;
             other.addresses = addresses;
         }
-    }
-
-    /**
-     * Records the hosts for which a peer needs a new certificate. A peer that has just joined is not heard, because it
-     * may not know yet that a wildcard keeps these names private.
-     */
-    void setDueHosts(String id, List<String> hosts, Instant now) {
-        Peer other = others.get(id);
-        if (other != null && !now.isBefore(other.since.plus(SYNC_TIMEOUT))) {
-            other.dueHosts = hosts;
-        }
-    }
-
-    /** Returns the hosts for which any peer needs a new certificate. */
-    Set<String> dueHosts() {
-        Set<String> all = new HashSet<>();
-        others.values().forEach(other -> all.addAll(other.dueHosts));
-        return all;
     }
 
     /** Records that all certificates of a load balancer have been fetched. */

@@ -35,15 +35,13 @@ import org.slf4j.LoggerFactory;
  *
  * @param record the history of earlier certificate orders for {@code host}
  * @param predecessor the certificate being renewed, or empty if there is none
- * @param diskProblem why the certificate could not be saved, or empty if it can
  */
 record AcmeOrder(
         OrderContext context,
         String host,
         HostRecord record,
         PendingKeys keys,
-        Optional<IssuedCertificate> predecessor,
-        Optional<String> diskProblem) {
+        Optional<IssuedCertificate> predecessor) {
     private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
 
     /**
@@ -130,7 +128,7 @@ record AcmeOrder(
         if (resolved.isEmpty() || settings.challenge() == AcmeConfig.Challenge.TLS_ALPN_01) {
             return new PreflightCheck.Advice(inTurn, PreflightCheck.judgeAddresses(host, resolved, own));
         }
-        boolean tried = record.dispute().filter(dispute -> dispute.orders() > 0).isPresent();
+        boolean tried = record.dispute().filter(Dispute::hasTriedInconclusive).isPresent();
         return PreflightCheck.advise(host, inTurn, probe(), resolved, own, tried);
     }
 
@@ -138,10 +136,8 @@ record AcmeOrder(
     private AcmeConfig.Challenge chooseChallenge(Objection.Handler objections)
             throws OrderFailure, InterruptedException {
         PreflightCheck.Advice advice = check();
-        // Without a delay, a process that keeps crashing would order the certificate that it cannot save at each start.
-        Optional<Objection> objection = diskProblem.map(Objection::negative).or(advice::objection);
-        if (objection.isPresent()) {
-            objections.overrule(objection.get());
+        if (advice.objection().isPresent()) {
+            objections.overrule(advice.objection().get());
         }
         if (advice.objection().filter(Objection::isNegative).isPresent()) {
             // These orders are rare, so they take turns among themselves rather than with the checks between them.

@@ -56,7 +56,7 @@ public enum AcmeProblem implements ProblemCode {
     ACME_STATE_NOT_SAVED(warning(
             "acme",
             "{machine} cannot save automatic certificates",
-            "Orders are delayed and their certificates would be lost in a restart, because {error}.",
+            "No certificates are ordered, because {error}.",
             "Check the free space and the permissions of the state directory.")),
     ACME_NOT_CONFIGURED_EVERYWHERE(warning(
             "acme",

@@ -9,10 +9,8 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -142,13 +140,6 @@ final class AcmeState {
             }
         }
         return renewals;
-    }
-
-    /** Returns the hosts for which the leader orders certificates: its own, and those that its peers ask for. */
-    Set<String> hostsToOrder() {
-        Set<String> hosts = new HashSet<>(wanted.hosts());
-        hosts.addAll(members.dueHosts());
-        return hosts;
     }
 
     AcmeOrder.PendingKeys pendingKeys() {
@@ -281,8 +272,8 @@ final class AcmeState {
     }
 
     /**
-     * Checks that the state directory is writable and that no failed write is waiting for a retry. Otherwise a restart
-     * could lose a new certificate.
+     * Checks that the state directory is writable and that no failed write is waiting for a retry. Do not order
+     * certificates unless this check passes, or a restart could lose them.
      *
      * @return a one-line error message, or empty on success
      */
@@ -309,7 +300,7 @@ final class AcmeState {
     void prune() {
         ledger.prune(wanted.hosts(), now());
         certificates.prune(wanted.hosts(), now());
-        pendingKeys.keepOnly(hostsToOrder());
+        pendingKeys.keepOnly(wanted.hosts());
     }
 
     /** Releases the state directory, so that another process can use it. */

@@ -100,7 +100,7 @@ final class CertificateOrders {
         }
         overruled.keySet().retainAll(running.keySet());
         for (String host :
-                RenewalSchedule.due(state.hostsToOrder(), state.renewals(), state.ledger(), running.keySet(), now)) {
+                RenewalSchedule.due(state.wanted().hosts(), state.renewals(), state.ledger(), running.keySet(), now)) {
             if (running.size() - countAgainstNegative() >= AT_ONCE) {
                 break;
             }
@@ -109,13 +109,26 @@ final class CertificateOrders {
             }
             Optional<String> problem = diskWorks ? Optional.empty() : state.checkWritable();
             diskWorks = problem.isEmpty();
-            order(host, problem);
+            if (problem.isPresent() && !isNearEnd(host, now)) {
+                // Every restart would lose the certificate and order it again, and the ledger could not count them.
+                failed(host, OrderFailure.local(problem.get()));
+                publisher.markStale();
+            } else {
+                order(host);
+            }
         }
         askForRenewalInfo(now);
     }
 
-    private long countAgainstNegative() {
-        return overruled.values().stream().filter(Objection::isNegative).count();
+    private boolean isNearEnd(String host, Instant now) {
+        return state.certificates()
+                .certificate(host)
+                .filter(certificate -> RenewalSchedule.isNearEnd(certificate, now))
+                .isPresent();
+    }
+
+    private int countAgainstNegative() {
+        return (int) overruled.values().stream().filter(Objection::isNegative).count();
     }
 
     /**
@@ -155,14 +168,13 @@ final class CertificateOrders {
                         .anyMatch(other -> DomainValidation.record(other).equals(DomainValidation.record(host)));
     }
 
-    private void order(String host, Optional<String> diskProblem) {
+    private void order(String host) {
         AcmeOrder order = new AcmeOrder(
                 context,
                 host,
                 state.ledger().host(host),
                 state.pendingKeys(),
-                state.certificates().certificate(host),
-                diskProblem);
+                state.certificates().certificate(host));
         running.put(host, workers.start(state.now(), task -> run(host, order, task)));
     }
 
@@ -202,13 +214,9 @@ final class CertificateOrders {
         }
         Instant now = state.now();
         OrderLedger ledger = state.ledger();
-        boolean nearEnd = state.certificates()
-                .certificate(host)
-                .filter(certificate -> RenewalSchedule.isNearEnd(certificate, now))
-                .isPresent();
         // The delay counts from the start of the check, which has waited for minutes if a DNS record did not appear.
-        ledger.objected(host, nearEnd ? now : task.since().plus(Dispute.FIRST_DELAY), now);
-        if (!ledger.tryToOverrule(host, objection, state.hasCertificate(host), overruled.size(), now)) {
+        ledger.objected(host, isNearEnd(host, now) ? now : task.since().plus(Dispute.FIRST_DELAY), now);
+        if (!ledger.tryToOverrule(host, objection, state.hasCertificate(host), countAgainstNegative(), now)) {
             return Optional.of(ledger.dispute(host).explain(objection));
         }
         overruled.put(host, objection);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.acme.order;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.platform.certificates.SealedBox;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.PeerState;
@@ -16,11 +15,8 @@ import io.scrimplb.membership.Member;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -41,22 +37,13 @@ final class CertificateSharing {
      *
      * @param authority the sender's CA
      * @param key the sender's public key, with which peers encrypt secrets; see {@link SealedBox#publicKey()}
-     * @param due the hosts for which the sender needs a new certificate. The leader may not serve them itself
      */
     record Hello(
-            String authority,
-            String key,
-            @Json.SkipInvalid Set<InetAddress> addresses,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> due) {
+            String authority, String key, @Json.SkipInvalid Set<InetAddress> addresses) {
         private static final int MAX_ADDRESSES = 32;
-        private static final int MAX_DUE = 100;
 
         Hello {
             addresses = addresses.stream().limit(MAX_ADDRESSES).collect(Collectors.toUnmodifiableSet());
-            due = due.stream()
-                    .limit(MAX_DUE)
-                    .filter(WantedCertificates::isIssuable)
-                    .toList();
         }
     }
 
@@ -181,17 +168,7 @@ final class CertificateSharing {
     }
 
     private Hello hello() {
-        return new Hello(authority, box.publicKey(), ownAddresses.get(), dueHosts());
-    }
-
-    /** Returns the hosts that need a new certificate, beginning with those that have waited longest for an attempt. */
-    private List<String> dueHosts() {
-        Map<String, Instant> renewals = state.renewals();
-        Instant now = state.now();
-        return state.wanted().hosts().stream()
-                .filter(host -> !renewals.getOrDefault(host, now).isAfter(now))
-                .sorted(Comparator.comparing(host -> state.ledger().host(host).notBefore()))
-                .toList();
+        return new Hello(authority, box.publicKey(), ownAddresses.get());
     }
 
     private Hello answerHello(Member from, Hello hello) {
@@ -211,7 +188,6 @@ final class CertificateSharing {
         }
         try {
             state.members().helloReceived(id, SealedBox.publicKey(hello.key()), hello.addresses());
-            state.members().setDueHosts(id, hello.due(), state.now());
             sendChallenges(id);
         } catch (GeneralSecurityException e) {
             log.warn("load balancer {} sent a key that cannot be used: {}", id, e.getMessage());

@@ -30,19 +30,16 @@ record Dispute(int orders, Instant nextOrder, int confirmations, Instant nextNeg
     /** Let's Encrypt pauses a host that keeps failing more often than once a day. */
     private static final Duration INTERVAL = Duration.ofDays(1);
 
-    /** How many orders against an objection may fail in three hours, for all hosts together, before retries wait. */
+    /** How many orders against negative checks may fail in three hours, for all hosts, before retries wait. */
     private static final int ALLOWANCE = 25;
 
     /** What a host's first order against a negative check adds to the allowance. */
     private static final int FOR_FIRST_NEGATIVE = 10;
 
-    /** What a host's first order after an inconclusive check adds to the allowance. */
-    private static final int FOR_FIRST_INCONCLUSIVE = 60;
-
     /** What a renewal adds to the allowance. */
     private static final int FOR_RENEWAL = 15;
 
-    /** The most orders against negative checks that can fail in three hours. */
+    /** The most orders against negative checks that can fail in three hours, unless an operator asks for more. */
     static final int MAX_NEGATIVE = ALLOWANCE + FOR_FIRST_NEGATIVE + FOR_RENEWAL;
 
     Dispute {
@@ -66,15 +63,24 @@ record Dispute(int orders, Instant nextOrder, int confirmations, Instant nextNeg
     }
 
     /**
-     * Returns how many orders against an objection may have failed in the last three hours if this host is to have its
-     * turn. Hosts that have failed before cannot use up the share of the others, nor new hosts that of the renewals.
+     * Returns whether this host may order against a negative check. Hosts that have failed before cannot use up the
+     * share of the others, nor new hosts that of the renewals. An operator's request is always within the allowance.
+     *
+     * @param used how many such orders are under way or have failed in the last three hours
      */
-    int allowance(Objection objection, boolean renewal) {
-        int allowance = renewal ? ALLOWANCE + FOR_RENEWAL : ALLOWANCE;
-        if (objection.isNegative()) {
-            return confirmations == 0 ? allowance + FOR_FIRST_NEGATIVE : allowance;
-        }
-        return orders == 0 ? allowance + FOR_FIRST_INCONCLUSIVE : allowance;
+    boolean isWithinAllowance(int used, boolean renewal) {
+        int allowance = ALLOWANCE + (renewal ? FOR_RENEWAL : 0) + (confirmations == 0 ? FOR_FIRST_NEGATIVE : 0);
+        return used < allowance || isRequested();
+    }
+
+    /** Returns whether an operator has asked for an order since the last one. */
+    private boolean isRequested() {
+        return equals(requested());
+    }
+
+    /** Returns whether there has been an order other than those that confirmed a negative check. */
+    boolean hasTriedInconclusive() {
+        return orders > confirmations;
     }
 
     /** Returns the time of the next check, which is brought forward if it would come long after an order is due. */

@@ -165,7 +165,7 @@ final class OrderLedger {
      * milliseconds since 1970.
      *
      * @param orders the times of recent orders, which count toward the CA's rate limit
-     * @param wasted the times at which the CA refused recent orders that were placed against an {@link Objection}
+     * @param wasted the times at which the CA refused recent orders that were placed against a negative check
      * @param hosts the history of each host, by host name
      */
     @Json.EpochMillis
@@ -285,14 +285,14 @@ final class OrderLedger {
      * Decides whether a host's order goes on despite an objection, and records it if so.
      *
      * @param renewal whether the host has a certificate that has not expired
-     * @param underWay the number of running orders against an objection
+     * @param underWay the number of running orders against a negative check
      */
     boolean tryToOverrule(String host, Objection objection, boolean renewal, int underWay, Instant now) {
         forgetOrders(now);
         Dispute dispute = dispute(host);
         if (!dispute.isDue(objection, now)
                 || !host(host).hasFailureToSpare(now)
-                || wasted.size() + underWay >= dispute.allowance(objection, renewal)) {
+                || (objection.isNegative() && !dispute.isWithinAllowance(wasted.size() + underWay, renewal))) {
             return false;
         }
         Instant retry = now.plus(pause(OrderFailure.Kind.AUTHORITY, 0, dispute.orders(), 0));
@@ -305,13 +305,13 @@ final class OrderLedger {
     }
 
     /**
-     * Records that an order against an objection has failed. That delays neither the host's next check nor any other
-     * host.
+     * Records that an order against an objection has failed. That does not delay the host's next check. After an
+     * inconclusive check it counts as an ordinary order; against a negative check it delays no other host.
      *
      * @param chance a random number in [0, 1), used for jitter
      */
     void failedDespite(String host, Objection objection, OrderFailure failure, Instant now, double chance) {
-        if (failure.kind() == OrderFailure.Kind.AUTHORITY) {
+        if (objection.isNegative() && failure.kind() == OrderFailure.Kind.AUTHORITY) {
             addDistinct(wasted, now);
         }
         Dispute dispute = dispute(host).failed(objection, failure, now);

@@ -121,7 +121,7 @@ final class PreflightCheck implements HostProbe {
      * @param inTurn the type of challenge that is next, either HTTP-01 or TLS-ALPN-01
      * @param resolved all addresses of the host
      * @param own the addresses of all load balancers
-     * @param tried whether an order has already been placed against an objection
+     * @param tried whether an order has already been placed after an inconclusive check
      */
     static Advice advise(
             String host,
@@ -136,10 +136,8 @@ final class PreflightCheck implements HostProbe {
             if (inTurn == AcmeConfig.Challenge.HTTP_01) {
                 return new Advice(inTurn, byRequest.map(Objection::negative));
             }
-            // Port 80 says nothing about port 443 of our own address. Behind NAT it says little, so we find out once.
-            return new Advice(
-                    inTurn,
-                    own.containsAll(resolved) ? Optional.empty() : byRequest.map(why -> new Objection(why, tried)));
+            // Port 80 says little about port 443, so we find out once.
+            return new Advice(inTurn, byRequest.map(why -> new Objection(why, tried)));
         }
         String foreign = byAddresses.get().explanation();
         if (result.outcome() == Outcome.OTHER) {
@@ -150,8 +148,7 @@ final class PreflightCheck implements HostProbe {
         }
         // There may be a proxy in front of us. A TLS-ALPN-01 challenge cannot pass through one that terminates TLS.
         if (result.outcome() == Outcome.UNKNOWN) {
-            String why =
-                    "we cannot tell whether http://" + host + " leads to the load balancers (" + result.detail() + ")";
+            String why = foreign + ", unless that address is your proxy (" + result.detail() + ")";
             return new Advice(AcmeConfig.Challenge.HTTP_01, Optional.of(Objection.inconclusive(why)));
         }
         return new Advice(

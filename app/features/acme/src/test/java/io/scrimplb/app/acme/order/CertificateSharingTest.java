@@ -388,21 +388,14 @@ class CertificateSharingTest {
     }
 
     @Test
-    void theLeaderOrdersForAHostThatOnlyAnotherLoadBalancerServesWhileThatHostIsDue() {
-        String host = "own.example.com";
-        LoadBalancer leader = start();
+    void theLeaderIsNotAskedToOrderForAHostThatItsWildcardMayHide() {
+        start();
         pass(Duration.ofSeconds(1));
-        LoadBalancer other = start();
-        other.state.setWanted(new WantedCertificates(new TreeSet<>(Set.of(host)), new TreeMap<>()));
+        start().state.setWanted(new WantedCertificates(new TreeSet<>(Set.of("secret.example.com")), new TreeMap<>()));
 
-        pass(Duration.ofSeconds(5));
-        assertThat(leader.state.hostsToOrder()).isEmpty();
         pass(Duration.ofMinutes(1));
-        assertThat(leader.state.hostsToOrder()).containsExactly(host);
 
-        leader.issue(authority.issue(host, now(), now().plus(Duration.ofDays(90))));
-        pass(Duration.ofMinutes(1));
-        assertThat(leader.state.hostsToOrder()).isEmpty();
+        assertThat(texts).isNotEmpty().noneMatch(text -> text.contains("secret.example.com"));
     }
 
     @Test

@@ -33,6 +33,8 @@ class CheckIsAdviceTest {
     /** The longest time between two checks: ten minutes, and a quarter of that as jitter. */
     private static final Duration NEXT_CHECK = Duration.ofSeconds(750);
 
+    private static final Finding PORT_80_CLOSED = new Finding(Outcome.NOBODY, "no answer in time", List.of(OWN));
+
     /** The ways in which a check is negative. */
     enum Negative {
         FOREIGN_ADDRESS(Finding.WRONG, AcmeConfig.Challenge.AUTO, "not one of the load balancers"),
@@ -46,10 +48,7 @@ class CheckIsAdviceTest {
                 new Finding(Outcome.OTHER, "status 404", List.of(OWN)),
                 AcmeConfig.Challenge.HTTP_01,
                 "another server answers"),
-        CLOSED_PORT(
-                new Finding(Outcome.NOBODY, "no answer in time", List.of(OWN)),
-                AcmeConfig.Challenge.HTTP_01,
-                "cannot be reached"),
+        CLOSED_PORT(PORT_80_CLOSED, AcmeConfig.Challenge.HTTP_01, "cannot be reached"),
         NO_TXT_RECORD(Finding.RIGHT, AcmeConfig.Challenge.DNS_01, "does not have the TXT record");
 
         private final Finding finding;
@@ -180,6 +179,81 @@ class CheckIsAdviceTest {
 
         balancer.pass(TEN_MINUTES);
         balancer.pass(Duration.ofHours(3));
+        assertThat(authority.orders(HOST)).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CLOSED_PORT", "ANOTHER_SERVER"})
+    void aProblemWithBothPortsStaysInTheStatusAndLeavesTheCaWillingToValidateAfterTheRepair(Negative negative) {
+        balancer.serve(HOST, negative.finding);
+        for (int step = 0; step < 100; step++) {
+            balancer.runDueOrders();
+            assertThat(balancer.status(HOST)).contains(negative.explanation);
+            balancer.skip(Duration.ofSeconds(15));
+        }
+        assertThat(authority.validations).hasSize(2);
+
+        repair();
+        balancer.pass(NEXT_CHECK);
+
+        assertThat(balancer.certificate(HOST)).isPresent();
+    }
+
+    @Test
+    void aHostWithOnlyPort443OpenIsOrderedAndRenewedWithinMinutesEvenNearTheEnd() {
+        authority.validates = (host, type) -> type.equals("tls-alpn-01");
+        balancer.serve(HOST, PORT_80_CLOSED);
+        balancer.pass(Duration.ofSeconds(20));
+        assertThat(balancer.certificate(HOST)).isPresent();
+
+        for (int days : List.of(64, 89)) {
+            balancer.skip(Duration.ofDays(days));
+            Instant due = balancer.now();
+            balancer.pass(Duration.ofMinutes(5));
+            assertThat(balancer.certificate(HOST).orElseThrow().notBefore()).isAfterOrEqualTo(due);
+        }
+    }
+
+    @Test
+    void anOldServerThatRedirectsIsNamedInTheStatus() {
+        balancer.serve(HOST, Finding.REDIRECT);
+
+        balancer.runDueOrders();
+
+        assertThat(balancer.status(HOST)).contains("resolves to " + FOREIGN, "check the DNS record");
+    }
+
+    @Test
+    void manyWrongNamesDoNotDelayOneThatIsRepairedBehindAProxy() {
+        serveWrongNames(24);
+        balancer.serve(HOST, Finding.UNRESOLVABLE);
+        balancer.runDueOrders();
+        balancer.skip(TEN_MINUTES);
+        balancer.runDueOrders();
+        assertThat(authority.orderCount()).isEqualTo(25);
+
+        authority.validates = (host, type) -> host.equals(HOST);
+        balancer.serve(HOST, Finding.REDIRECT);
+        balancer.skip(Duration.ofMinutes(2));
+        balancer.runDueOrders();
+
+        assertThat(balancer.certificate(HOST)).isPresent();
+    }
+
+    @Test
+    void anOperatorGetsOneOrderAlthoughWrongNamesHaveUsedUpTheirShare() {
+        serveWrongNames(24);
+        balancer.serve(HOST, Finding.UNRESOLVABLE);
+        balancer.runDueOrders();
+        balancer.skip(TEN_MINUTES);
+        balancer.runDueOrders();
+
+        balancer.tryAgain(HOST);
+        for (int check = 0; check < 3; check++) {
+            balancer.skip(TEN_MINUTES);
+            balancer.runDueOrders();
+        }
+
         assertThat(authority.orders(HOST)).hasSize(2);
     }
 
@@ -342,20 +416,42 @@ class CheckIsAdviceTest {
     }
 
     @Test
-    void aDiskThatCannotBeWrittenDelaysTheOrderSoThatACrashLoopOrdersNothing() throws IOException {
-        authority.validates = (host, type) -> true;
-        balancer.directory = Files.createFile(directory.resolve("file")).resolve("below");
-        balancer.serve(HOST, Finding.RIGHT);
-        for (int start = 0; start < 6; start++) {
+    void aDiskThatCannotBeWrittenOrdersNothingUntilItIsRepaired() throws IOException {
+        Path obstacle = makeDiskUnwritable();
+        repair();
+        for (int start = 0; start < 8; start++) {
             balancer.start();
-            balancer.pass(Duration.ofMinutes(2));
+            balancer.runDueOrders();
+            balancer.skip(Duration.ofHours(1));
+            balancer.runDueOrders();
         }
         assertThat(authority.orders(HOST)).isEmpty();
         assertThat(balancer.status(HOST)).contains("cannot be written");
 
-        balancer.pass(Duration.ofMinutes(8));
+        Files.delete(obstacle);
+        balancer.state().saveAgain();
+        balancer.pass(NEXT_CHECK);
 
-        assertThat(balancer.certificate(HOST)).isPresent();
+        assertThat(file()).exists();
+    }
+
+    @Test
+    void aDiskThatCannotBeWrittenDoesNotPreventARenewalNearTheEnd() throws IOException {
+        makeDiskUnwritable();
+        balancer.start();
+        Instant now = balancer.now();
+        balancer.state().add(new SampleAuthority().issue(HOST, now.minus(Duration.ofDays(89)), now.plusSeconds(3_600)));
+        balancer.serve(HOST, Finding.REDIRECT);
+        balancer.serve(OTHER_HOST, Finding.RIGHT);
+        balancer.runDueOrders();
+
+        // The host is now in dispute, so its turn comes after that of the other host.
+        authority.validates = (host, type) -> true;
+        balancer.skip(NEXT_CHECK);
+        balancer.runDueOrders();
+
+        assertThat(balancer.certificate(HOST).orElseThrow().notBefore()).isAfter(now);
+        assertThat(authority.orders(OTHER_HOST)).isEmpty();
     }
 
     @Test
@@ -418,9 +514,7 @@ class CheckIsAdviceTest {
     @Tag(Part.SLOW)
     void hundredsOfWrongNamesDelayNeitherANewNameNorARenewal() {
         authority.validates = (host, type) -> !host.startsWith("wrong");
-        for (int i = 0; i < 300; i++) {
-            balancer.serve("wrong" + i + ".example.com", Finding.UNRESOLVABLE);
-        }
+        serveWrongNames(300);
         balancer.runDueOrders();
         balancer.skip(TEN_MINUTES);
         balancer.runDueOrders();
@@ -437,8 +531,21 @@ class CheckIsAdviceTest {
                 .allSatisfy(host -> assertThat(authority.orders(host)).containsExactly(now));
     }
 
+    private void serveWrongNames(int count) {
+        for (int i = 0; i < count; i++) {
+            balancer.serve("wrong" + i + ".example.com", Finding.UNRESOLVABLE);
+        }
+    }
+
+    /** Returns the file that is in the way of the state directory from the next start. */
+    private Path makeDiskUnwritable() throws IOException {
+        Path obstacle = Files.createFile(directory.resolve("file"));
+        balancer.directory = obstacle.resolve("below");
+        return obstacle;
+    }
+
     private Path file() {
-        return directory.resolve("certificates").resolve(HOST + ".pem");
+        return balancer.directory.resolve("certificates").resolve(HOST + ".pem");
     }
 
     private void repair() {

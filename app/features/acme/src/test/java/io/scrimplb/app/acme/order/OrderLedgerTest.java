@@ -211,6 +211,26 @@ class OrderLedgerTest {
     }
 
     @Test
+    void ordersAfterInconclusiveChecksUseTheLimitForNewHostsAndLeaveTheRestToRenewals() {
+        OrderLedger ledger = new OrderLedger();
+        Objection objection = Objection.inconclusive("a proxy redirects");
+        for (int i = 0; i < OrderLedger.MAX_ORDERS - OrderLedger.RESERVED_FOR_RENEWALS; i++) {
+            String host = "h" + i + ".example.com";
+            assertThat(ledger.nextAttempt(host, false, now)).isEqualTo(now);
+            ledger.objected(host, now, now);
+            assertThat(ledger.tryToOverrule(host, objection, false, 0, now)).isTrue();
+            ledger.ordered(host, "https://authority.example/" + i, now);
+            ledger.failedDespite(host, objection, OrderFailure.authority("no"), now, 0);
+        }
+
+        assertThat(ledger.nextAttempt(HOST, false, now)).isAfter(now);
+        assertThat(ledger.nextAttempt(HOST, true, now)).isEqualTo(now);
+        ledger.objected(HOST, now, now);
+        assertThat(ledger.tryToOverrule(HOST, Objection.negative("the DNS record is wrong"), true, 0, now))
+                .isTrue();
+    }
+
+    @Test
     void hundredsOfWrongNamesAllGetTheirTurnAndLeaveEveryOrderToTheOthers() throws Exception {
         OrderLedger ledger = new OrderLedger();
         Objection objection = Objection.negative("the DNS record is wrong");

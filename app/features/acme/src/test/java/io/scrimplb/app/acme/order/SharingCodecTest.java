@@ -7,9 +7,7 @@ import io.scrimplb.app.platform.certificates.SealedBox;
 import io.scrimplb.app.platform.peers.Codec;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.util.Collections;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,8 +37,7 @@ class SharingCodecTest {
         for (int i = 1000; i < 2000; i++) {
             addresses.add(InetAddress.getByName("2001:db8:ffff:ffff:ffff:ffff:ffff:" + i));
         }
-        List<String> due = Collections.nCopies(1_000, ("a".repeat(57) + ".").repeat(4) + "com");
-        var hello = new CertificateSharing.Hello("a".repeat(300), new SealedBox().publicKey(), addresses, due);
+        var hello = new CertificateSharing.Hello("a".repeat(300), new SealedBox().publicKey(), addresses);
         var codec = CertificateSharing.HELLO.requests();
 
         String text = codec.encoder().apply(hello);
