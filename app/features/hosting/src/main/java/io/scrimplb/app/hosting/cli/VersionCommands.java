@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 record VersionCommands(CommandContext context) {
     private record Described(String name, List<Version> versions) {}
 
-    private record Version(String version, String state, boolean lastResort) {}
+    private record Version(String version, String state) {}
 
     int decide(RolloutAction action, LoadedConfig loaded, String name, Optional<String> version, boolean dryRun) {
         String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun;
@@ -72,14 +72,14 @@ record VersionCommands(CommandContext context) {
     static String choose(RolloutAction action, JsonNode application) {
         Described described = ProcessApi.bind(application, Described.class);
         String name = described.name();
-        Optional<Version> lastResort =
-                described.versions().stream().filter(Version::lastResort).findFirst();
-        if (action == RolloutAction.PROMOTE && lastResort.isPresent()) {
-            return lastResort.get().version();
-        }
         Map<String, String> states = new LinkedHashMap<>();
         described.versions().forEach(entry -> states.put(entry.version(), entry.state()));
         if (states.size() < 2) {
+            List<String> heldBack =
+                    in(states, RolloutPlan.Role.WAITING, RolloutPlan.Role.REPLACED, RolloutPlan.Role.ROLLED_BACK);
+            if (action == RolloutAction.PROMOTE && !heldBack.isEmpty()) {
+                return heldBack.get(0);
+            }
             throw new CommandFailure("only one version of " + name
                     + " is running; start another one and run 'scrimp deploy " + name + " --to PORT'");
         }

@@ -12,7 +12,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class VersionCommandsTest {
-    /** @param versions each with its state after a colon, and then an exclamation mark if it is the last resort */
     private static String choose(RolloutAction action, String versions) {
         ObjectNode application = JsonNodeFactory.instance.objectNode().put("name", "blog");
         Pattern.compile(" ")
@@ -22,8 +21,7 @@ final class VersionCommandsTest {
                         .withArray("versions")
                         .addObject()
                         .put("version", parts[0])
-                        .put("state", parts[1].replace("!", ""))
-                        .put("last-resort", parts[1].endsWith("!")));
+                        .put("state", parts[1]));
         try {
             return VersionCommands.choose(action, application);
         } catch (CommandFailure unclear) {
@@ -38,9 +36,11 @@ final class VersionCommandsTest {
         "1.0.0:serving 2.0.0:waiting 3.0.0:waiting, ask, ask",
         "1.0.0:replaced 2.0.0:serving, ask, 2.0.0",
         "1.0.9:serving 1.0.10:serving, 1.0.10, 1.0.10",
-        "1.0.0:replaced!, 1.0.0, none",
-        "1.0.0:rolled-back!, 1.0.0, none",
-        "3.0.0:serving 2.0.0:replaced 1.0.0:replaced!, 1.0.0, 3.0.0",
+        "1.0.0:replaced, 1.0.0, none",
+        "1.0.0:rolled-back, 1.0.0, none",
+        "3.0.0:serving 2.0.0:replaced 1.0.0:replaced, ask, 3.0.0",
+        "41:serving 42:rolled-back 43:waiting, 43, ask",
+        "1.0.0:waiting, 1.0.0, none",
         "1.0.0:serving, none, none"
     })
     void withoutAVersionTheCommandsTakeTheNewOneOrAsk(String versions, String promoted, String rolledBack) {

@@ -3,7 +3,6 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -141,8 +140,6 @@ public record ApplicationEntry(
     /**
      * A version of the application. For the meaning of the fields, see {@link RolloutPlan.Entry}. Only a canary has
      * {@code percent} and {@code progress}.
-     *
-     * @param lastResort whether this version is the {@linkplain ApplicationStatus#lastResort last resort}
      */
     public record Version(
             String version,
@@ -151,11 +148,9 @@ public record ApplicationEntry(
             String why,
             boolean current,
             boolean held,
-            @JsonInclude(Include.NON_DEFAULT) boolean lastResort,
             Optional<Integer> percent,
             Optional<String> progress) {
-        static Version of(RolloutPlan.Entry entry, ApplicationStatus application) {
-            RolloutStatus rollout = application.rollout();
+        static Version of(RolloutPlan.Entry entry, RolloutStatus rollout) {
             boolean canary = entry.role() == RolloutPlan.Role.CANARY;
             return new Version(
                     entry.version().text(),
@@ -164,7 +159,6 @@ public record ApplicationEntry(
                     entry.why(),
                     entry.version().equals(rollout.plan().current()),
                     entry.held(),
-                    application.lastResort().equals(Optional.of(entry)),
                     canary ? Optional.of(entry.percent()) : Optional.empty(),
                     canary ? rollout.progress() : Optional.empty());
         }

@@ -18,6 +18,7 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointLabels;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.SeedStatus;
@@ -173,6 +174,7 @@ public final class LocalReport {
         Map<String, Double> errors = new HashMap<>();
         sample.errors(application.name())
                 .forEach((cause, rate) -> errors.put(cause.label(), TrafficStats.rounded(rate)));
+        RolloutStatus rollout = application.rollout();
         return new ApplicationEntry(
                 application.name(),
                 application.protocol(),
@@ -184,8 +186,8 @@ public final class LocalReport {
                 application.endpoints().stream()
                         .map(endpoint -> endpoint(application, endpoint, sample, why))
                         .toList(),
-                application.rollout().plan().versions().stream()
-                        .map(version -> Version.of(version, application))
+                rollout.plan().versions().stream()
+                        .map(version -> Version.of(version, rollout))
                         .toList(),
                 Optional.empty(),
                 Map.of());

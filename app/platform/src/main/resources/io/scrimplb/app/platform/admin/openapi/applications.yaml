@@ -446,7 +446,6 @@ components:
         why: {type: string, description: Completes a sentence that begins with the version}
         current: {type: boolean, description: Whether this is the version that other versions must be compatible with}
         held: {type: boolean}
-        last-resort: {type: boolean, description: "Present if the application is down, and promoting this version would serve it"}
         percent: {type: integer, description: Share of the clients that a canary gets}
         progress: {type: string, description: Why an automatic roll-out has not advanced yet}
     Endpoint:
