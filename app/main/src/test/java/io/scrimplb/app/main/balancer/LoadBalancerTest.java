@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag(Part.SLOW)
@@ -70,6 +69,18 @@ final class LoadBalancerTest {
                  "load-balancer-config": {"state-dir": "%s",
                    "dns": {"zone": "lb.test", "address": "127.0.0.1:%d", "name-servers": ["ns.test"]}}}""".formatted(
                         ports.get("cluster"), ports.get("admin"), directory.resolve("state"), ports.get("dns")));
+        return load(file);
+    }
+
+    private LoadedConfig member(String name) throws Exception {
+        return load(Files.writeString(directory.resolve(name + ".json"), """
+                {"bind-address": "127.0.0.1", "port": 0, "admin-address": "127.0.0.1:0",
+                 "provider": "file", "provider-config": {"path": "%s"},
+                 "load-balancer-config": {"state-dir": "%s"}}""".formatted(
+                        directory.resolve("seeds.json"), directory.resolve(name))));
+    }
+
+    private static LoadedConfig load(Path file) throws Exception {
         return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
     }
@@ -108,24 +119,38 @@ final class LoadBalancerTest {
         assertNoThreadIsLeft();
     }
 
-    /** The warm-up is the last step before the load balancer can answer. A forgotten peer cannot serve its clients. */
     @ParameterizedTest
-    @CsvSource({"ACTIVE, false", "STOPPED, false", "FORGOTTEN, true"})
-    void onlyALoneLoadBalancerTakesConnectionsBeforeItsStartHasEnded(String peer, boolean early) throws Exception {
+    @ValueSource(strings = {"ACTIVE", "STOPPED", "FORGOTTEN"})
+    void aLoadBalancerWhosePeerIsAbsentTakesConnectionsBeforeItsStartHasEnded(String peer) throws Exception {
         Rosters.save(directory.resolve("state"), peer);
+
+        assertThat(takesConnectionsEarly(config())).isTrue();
+    }
+
+    @Test
+    void aLoadBalancerThatHasJoinedAnotherRefusesConnectionsUntilItsStartHasEnded() throws Exception {
+        try (LoadBalancer first = LoadBalancer.start(member("first"), new ListenDefaults(HERE, 0, 0))) {
+            await().until(() -> Files.exists(directory.resolve("seeds.json")));
+
+            assertThat(takesConnectionsEarly(member("second"))).isFalse();
+        }
+    }
+
+    /** Starts a load balancer, and connects to it during the warm-up, which is the last step before it can answer. */
+    private static boolean takesConnectionsEarly(LoadedConfig config) throws Exception {
         int port = RefusingAddress.portForLater();
         var connectedEarly = new AtomicBoolean();
 
         try (LoadBalancer balancer = LoadBalancer.start(
-                config(),
+                config,
                 new ListenDefaults(HERE, port, 0),
                 HandoverState.NONE,
                 false,
                 proxy -> connectedEarly.set(connects(port)))) {
-            assertThat(connectedEarly.get()).isEqualTo(early);
             assertThat(connects(port)).as("after the start").isTrue();
             await().until(() -> balancer.notReady().isEmpty());
         }
+        return connectedEarly.get();
     }
 
     private static boolean connects(int port) {

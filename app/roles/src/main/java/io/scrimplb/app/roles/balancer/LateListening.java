@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps the client ports closed during the start if there is another load balancer. A client that is refused tries the
- * next address at once, whereas one that is connected waits until it gives up.
+ * Keeps the client ports closed during the start if another load balancer is running. A client that is refused tries
+ * the next address at once, whereas one that is connected waits until it gives up.
  *
  * <p>The start ends only when the ports are open, so that the operator can then restart the next load balancer. Used only
  * by the thread that starts the features.
@@ -46,14 +46,11 @@ final class LateListening {
 
     /** Call this after joining the cluster, and before the first spec is applied. */
     void refuseUnlessAlone() {
-        refusing = cluster.knowsOthers() || isNewcomer.getAsBoolean();
-        if (!refusing) {
-            return;
-        }
-        proxy.setRefusingClients(true);
-        if (!cluster.isOnlyBalancer()) {
-            // We have joined a running cluster. Its view tells for which backends to wait, and its load balancers serve
-            // the clients meanwhile.
+        refusing = !cluster.isOnlyBalancer() || isNewcomer.getAsBoolean();
+        if (refusing) {
+            proxy.setRefusingClients(true);
+            // The view of the running cluster tells for which backends to wait, and its load balancers serve the
+            // clients meanwhile.
             gate.markRoutesKnown();
             gate.alsoAwait(() -> cluster.isOnlyBalancer() || (control.status().settled() && canForward.getAsBoolean()));
         }
