@@ -198,7 +198,7 @@ public final class ProxyEngine implements ProxyServer {
                 .filter(name -> !staying.contains(name))
                 .toList());
         opening.forEach((listener, handle) -> {
-            if (refusesClients && !handle.forParents()) {
+            if (refusesClients) {
                 return;
             }
             SpecProblem problem = listeners.open(listener, handle);
@@ -464,12 +464,13 @@ public final class ProxyEngine implements ProxyServer {
         listeners.pause();
     }
 
-    /**
-     * Sets whether {@link #apply} leaves the ports for clients closed, so that the kernel refuses their connections. The
-     * ports for parents open in any case, because the parents are told of them at once.
-     */
+    /** Sets whether {@link #apply} leaves new ports closed, so that the kernel refuses clients and parents alike. */
     public synchronized void setRefusingClients(boolean refuses) {
         refusesClients = refuses;
+    }
+
+    public synchronized boolean isRefusingClients() {
+        return refusesClients;
     }
 
     /** Starts accepting connections after {@link #pauseAccepting}. May be called repeatedly. */

@@ -17,6 +17,7 @@ import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.platform.admin.Operator;
+import io.scrimplb.app.platform.process.handover.HandoverState;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
@@ -427,6 +428,31 @@ class TreeIT {
     }
 
     @Test
+    void aChildThatHasJoinedASiblingTakesRequestsFromItsParentsOnlyAfterItsStart() throws Exception {
+        int shop = named("shop");
+        Consumer<ObjectNode> serving = config -> {
+            ObjectNode own =
+                    settings(config).withArray("static-backends").addObject().put("name", "shop");
+            own.putArray("domains").add("shop.test");
+            own.putArray("addresses").add("127.0.0.1:" + shop);
+        };
+        Level top = start("top", null, config -> {});
+        Level first = start("leaf", "top", serving);
+        Waiting.routed(top.port(), "shop.test", "shop");
+
+        start("leaf", "top", serving, proxy -> {
+            assertThat(proxy.boundListeners()).isEmpty();
+            Waiting.until(
+                    "the top sees both", () -> top.admin().status().path("members").size() == 3);
+            Waiting.routed(top.port(), "shop.test", "shop");
+        });
+
+        Waiting.until("both are announced", () -> top.admin().endpoints("shop").size() == 2);
+        assertThat(first.balancer().drain()).isTrue();
+        assertThat(answers(top, "shop.test", "")).containsExactly("shop");
+    }
+
+    @Test
     void aChildGetsWhatItsTokenAllowsAndNothingMore() throws Exception {
         ClusterSecret secret = ClusterSecret.generate();
         int port = Ports.listen();
@@ -610,6 +636,13 @@ class TreeIT {
      * @param parents name of theirs; null for none
      */
     private Level start(String cluster, @Nullable String parents, Consumer<ObjectNode> change) throws Exception {
+        return start(cluster, parents, change, proxy -> {});
+    }
+
+    /** @param warmUp runs after the first routes are applied, and before the start ends */
+    private Level start(
+            String cluster, @Nullable String parents, Consumer<ObjectNode> change, Consumer<ProxyEngine> warmUp)
+            throws Exception {
         Site site = new Site(rig, Files.createDirectories(directory.resolve(cluster)));
         ObjectNode config = site.member(0).put("cluster-name", cluster);
         String name = "lb" + ++started;
@@ -633,7 +666,10 @@ class TreeIT {
         InetAddress address = InetAddress.getByName("127.0.0." + started);
         LoadBalancer balancer = rig.closing(LoadBalancer.start(
                 Site.load(site.write(name + ".json", config), Role.LOAD_BALANCER),
-                new ListenDefaults(address, port, ListenerTlsPolicy.HTTPS_PORT)));
+                new ListenDefaults(address, port, ListenerTlsPolicy.HTTPS_PORT),
+                HandoverState.NONE,
+                false,
+                warmUp));
         Waiting.until("it can be found", () -> Files.exists(site.seedFile()));
         return new Level(
                 balancer,

@@ -104,7 +104,7 @@ public final class Parents implements Feature {
     private volatile ProxySpec inForce = ProxySpec.empty();
 
     /**
-     * The applications and ports to announce to the parents, or null until the proxy is first configured.
+     * The applications and ports to announce to the parents, or null until the proxy first opens its ports.
      *
      * <p>No announcement is sent while this is null. Sending an empty one just after a restart would make the parents
      * drop this load balancer's applications.
@@ -240,13 +240,17 @@ public final class Parents implements Feature {
     public List<SpecProblem> apply(ProxySpec spec) {
         ParentPorts table = Objects.requireNonNull(ports, "not joined");
         List<ExportedUpstream> applications = registry.plan().served();
+        // Ask first, because the refusal may end on another thread. The spec is then applied again.
+        boolean opensPorts = !proxy.isRefusingClients();
         List<SpecProblem> found;
         int tries = 0;
         do {
             found = proxy.apply(table.extend(spec, applications, fallback, Instant.now()));
         } while (table.giveUpBusy(found, Instant.now()) && ++tries < BIND_TRIES);
         inForce = spec;
-        served = new Served(applications, table.ports(), registry.plan().closed());
+        if (opensPorts) {
+            served = new Served(applications, table.ports(), registry.plan().closed());
+        }
         return found;
     }
 
