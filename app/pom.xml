@@ -26,6 +26,8 @@
   <properties>
     <!-- The tests of all modules run in this directory, because they read docs and dist, and start target/scrimp-proxy.jar. -->
     <scrimp.test.directory>${project.basedir}/..</scrimp.test.directory>
+    <!-- These tests mostly compute, so further virtual machines would only load and compile the same classes again. -->
+    <scrimp.test.forks>2</scrimp.test.forks>
   </properties>
 
   <dependencies>
@@ -52,8 +54,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <workingDirectory>${scrimp.test.directory}</workingDirectory>
-          <!-- These tests mostly compute, so further virtual machines would only load and compile the same classes again. -->
-          <forkCount>2</forkCount>
+          <forkCount>${scrimp.test.forks}</forkCount>
         </configuration>
       </plugin>
       <plugin>

@@ -30,6 +30,9 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
 
     private static final Pattern SHELL_WORD = Pattern.compile("\\w[\\w.+:/@-]*");
 
+    /** Text that means the same to a shell between double quotes. */
+    private static final Pattern QUOTABLE = Pattern.compile("[^\\p{Cntrl}\"'`$!\\\\]+");
+
     public RolloutPlan {
         versions = List.copyOf(versions);
     }
@@ -90,13 +93,20 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
          * promote} for the command that promotes the version.
          */
         public Problem toProblem(ProblemCode code, String application) {
-            // A version is any text that a backend has chosen, and the operator pastes the command into a shell.
-            String option = SHELL_WORD.matcher(version.text()).matches() ? " --version " + version.text() : "";
             return code.about(
                     application,
                     arg("version", version),
                     arg("description", sentence()),
-                    arg("promote", "scrimp deploy " + application + " --promote" + option));
+                    arg("promote", "scrimp deploy " + application + " --promote" + versionOption()));
+        }
+
+        /** A version is any text that a backend has chosen, and the operator pastes the command into a shell. */
+        private String versionOption() {
+            String text = version.text();
+            if (SHELL_WORD.matcher(text).matches()) {
+                return " --version " + text;
+            }
+            return QUOTABLE.matcher(text).matches() ? " --version \"" + text + '"' : "";
         }
     }
 

@@ -206,6 +206,17 @@ class RegistryVersionsTest {
     }
 
     @Test
+    void theCommandInAHintQuotesAnUnusualVersion() throws Exception {
+        cluster.backend("a", catalog("2.4.2", null)).registry.spec();
+        cluster.backend("b", catalog("3.0~rc1", null)).registry.spec();
+        decide(RolloutAction.ROLL_BACK, "3.0~rc1");
+
+        cluster.announce("a");
+
+        assertThat(cluster.problems()).singleElement().asString().contains("--promote --version \"3.0~rc1\"'");
+    }
+
+    @Test
     void theCommandInAHintOmitsAVersionThatAShellWouldInterpret() throws Exception {
         cluster.backend("a", catalog("2.4.2", null)).registry.spec();
         cluster.backend("b", catalog("$(reboot)", null)).registry.spec();
