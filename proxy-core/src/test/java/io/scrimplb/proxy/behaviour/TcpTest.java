@@ -5,7 +5,6 @@ import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.partners.BodyBytes;
@@ -14,6 +13,7 @@ import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;

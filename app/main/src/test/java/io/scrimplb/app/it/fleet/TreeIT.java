@@ -443,7 +443,8 @@ class TreeIT {
         start("leaf", "top", serving, proxy -> {
             assertThat(proxy.boundListeners()).isEmpty();
             Waiting.until(
-                    "the top sees both", () -> top.admin().status().path("members").size() == 3);
+                    "the top sees both",
+                    () -> top.admin().status().path("members").size() == 3);
             Waiting.routed(top.port(), "shop.test", "shop");
         });
 

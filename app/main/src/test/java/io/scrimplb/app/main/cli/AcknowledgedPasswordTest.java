@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.io.Json;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.Map;
-import io.scrimplb.testing.Part;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

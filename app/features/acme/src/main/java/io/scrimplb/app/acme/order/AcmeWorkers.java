@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.io.TimeLimit;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;

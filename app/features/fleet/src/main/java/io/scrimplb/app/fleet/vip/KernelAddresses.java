@@ -161,7 +161,8 @@ final class KernelAddresses {
         for (Address address : addresses) {
             String command = "ip -6 -oneline address show dev " + device + " to " + address + " -deprecated";
             if (isIpv6(address)
-                    && !Program.outputOf(List.of(command.split(" ", -1)), LONGEST).isEmpty()) {
+                    && !Program.outputOf(List.of(command.split(" ", -1)), LONGEST)
+                            .isEmpty()) {
                 routed.add(address);
             }
         }

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.List;
-import io.scrimplb.testing.Part;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
