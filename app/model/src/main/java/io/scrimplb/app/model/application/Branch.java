@@ -6,7 +6,6 @@ import io.scrimplb.membership.Member;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Tells parent load balancers how much capacity a child load balancer has for one application version. Only the
@@ -19,7 +18,6 @@ import java.util.stream.Stream;
  * @param state their health
  * @param limited whether a backend that is limited to domains or ports serves the application
  * @param accessHash the hash of the access filters that the child applies, or an empty string if it applies none
- * @param sources the first {@link #MAX_SOURCES} sources that define the version; empty if there is no version
  */
 public record Branch(
         List<String> path,
@@ -27,17 +25,7 @@ public record Branch(
         int weight,
         State state,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Source> sources) {
-    /**
-     * A source below the child. It lets a parent tell a definition that was changed to a version from one that has
-     * returned after a drain or a restart.
-     *
-     * @param id a hash of the source's identity
-     * @param process a hash of the name of the process that reports the source
-     */
-    public record Source(String id, String process) {}
-
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash) {
     /** The health of endpoints, from best to worst. */
     public enum State {
         FIT,
@@ -57,19 +45,10 @@ public record Branch(
     /** Maximum number of versions of one application that a child may announce. */
     public static final int MAX_VERSIONS = 8;
 
-    /** Maximum number of sources that a child lists for one version. One changed source is enough for a parent. */
-    public static final int MAX_SOURCES = 4;
-
     private static final Pattern NAME = Pattern.compile("[\\w.+-]{1," + MAX_NAME_CHARS + "}");
 
     public Branch {
         path = List.copyOf(path);
-        sources = List.copyOf(sources);
-    }
-
-    /** Creates a branch for an application that has no version or no endpoint. */
-    public Branch(List<String> path, int endpoints, int weight, State state, boolean limited, String accessHash) {
-        this(path, endpoints, weight, state, limited, accessHash, List.of());
     }
 
     /**
@@ -92,12 +71,6 @@ public record Branch(
         }
         if (endpoints < 1 || endpoints > MAX_ENDPOINTS || weight < 0 || weight > MAX_WEIGHT) {
             return Optional.of("its branch has an endpoint count or a weight that is out of range");
-        }
-        if (sources.size() > MAX_SOURCES
-                || !sources.stream()
-                        .flatMap(source -> Stream.of(source.id(), source.process()))
-                        .allMatch(NAME.asMatchPredicate())) {
-            return Optional.of("the sources of its branch are not valid");
         }
         return accessHash.isEmpty() || NAME.matcher(accessHash).matches()
                 ? Optional.empty()

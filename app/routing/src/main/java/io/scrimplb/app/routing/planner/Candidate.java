@@ -2,16 +2,15 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A definition that has been accepted, and now competes for its name and its routes.
@@ -80,19 +79,13 @@ record Candidate(
     record SourceName(String id, String process) {}
 
     /**
-     * Returns the source of this definition, or for a child load balancer the sources below it. Returns none for an
-     * absent member, because its definitions may have changed since it left.
+     * Returns the source of this definition. Returns none for an absent member, because its definitions may have changed
+     * since it left, or for a child load balancer, where an edit cannot be told from the end of a drain.
      */
-    Stream<SourceName> presentSources() {
-        if (source().isAbsent()) {
-            return Stream.empty();
-        }
-        Branch branch = application().branch();
-        return branch == null
-                ? Stream.of(new SourceName(definition.identity(), source().handle()))
-                : branch.sources().stream()
-                        .map(below -> new SourceName(
-                                definition.identity() + ' ' + below.id(), source().handle() + ' ' + below.process()));
+    Optional<SourceName> presentSource() {
+        return source().isAbsent() || application().branch() != null
+                ? Optional.empty()
+                : Optional.of(new SourceName(definition.identity(), source().handle()));
     }
 
     /** Returns whether a filter responds to the requests, in place of an endpoint. */

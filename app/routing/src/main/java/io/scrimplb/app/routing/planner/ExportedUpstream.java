@@ -41,14 +41,8 @@ public record ExportedUpstream(
      * @param compatibleWith the version ranges that all endpoints of this version are compatible with
      * @param settings the settings to send to the parents
      * @param endpoints empty if the load balancer generates the responses itself
-     * @param sources see {@link Branch#sources}
      */
-    public record Version(
-            String text,
-            List<String> compatibleWith,
-            SettingsLayer settings,
-            List<Endpoint> endpoints,
-            List<Branch.Source> sources) {}
+    public record Version(String text, List<String> compatibleWith, SettingsLayer settings, List<Endpoint> endpoints) {}
 
     /**
      * An endpoint, which may itself be a child load balancer.

@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.planner;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -12,7 +11,6 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,23 +89,7 @@ record ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstream
                 first.version().text(),
                 compatibleWith,
                 policy.claims().defaults().forParents(first.application()),
-                endpoints,
-                first.version().equals(ApplicationVersion.NONE) ? List.of() : sources(members));
-    }
-
-    /** The order does not depend on the version, so that a source stays in the list when its version changes. */
-    private static List<Branch.Source> sources(List<Candidate> members) {
-        return members.stream()
-                .flatMap(Candidate::presentSources)
-                .map(source -> new Branch.Source(shortHash(source.id()), shortHash(source.process())))
-                .distinct()
-                .sorted(Comparator.comparing(Branch.Source::id).thenComparing(Branch.Source::process))
-                .limit(Branch.MAX_SOURCES)
-                .toList();
-    }
-
-    private static String shortHash(String text) {
-        return Sha256.hex(text).substring(0, 8);
+                endpoints);
     }
 
     List<Application> closed() {

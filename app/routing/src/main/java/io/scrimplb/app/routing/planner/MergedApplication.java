@@ -147,8 +147,8 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         Map<Candidate.SourceName, List<Candidate>> bySource = new LinkedHashMap<>();
         for (Candidate candidate : candidates) {
             candidate
-                    .presentSources()
-                    .forEach(source -> bySource.computeIfAbsent(source, unused -> new ArrayList<>())
+                    .presentSource()
+                    .ifPresent(source -> bySource.computeIfAbsent(source, unused -> new ArrayList<>())
                             .add(candidate));
         }
         return bySource.entrySet().stream()

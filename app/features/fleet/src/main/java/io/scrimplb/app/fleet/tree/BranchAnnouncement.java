@@ -171,7 +171,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
 
     /** Announces an application that is down or drained. It keeps its routes at the parents, as it does here. */
     private static Application withoutEndpoint(ExportedUpstream application, Routes routes, List<String> path) {
-        var none = new ExportedUpstream.Version("", List.of(), SettingsLayer.NONE, List.of(), List.of());
+        var none = new ExportedUpstream.Version("", List.of(), SettingsLayer.NONE, List.of());
         var branch = new Branch(path, 1, 0, Branch.State.STOPPED, application.limited(), application.accessHash());
         return announced(application, none, routes, Application.NO_PORT, branch, null)
                 .at(Application.NO_PORT, NamedEndpoint.of("[down]", null));
@@ -292,8 +292,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 (int) Math.min(weight, Branch.MAX_WEIGHT),
                 best.state,
                 application.limited(),
-                application.accessHash(),
-                version.sources()));
+                application.accessHash()));
     }
 
     /** The routes formed by all combinations of the given domains and paths. */

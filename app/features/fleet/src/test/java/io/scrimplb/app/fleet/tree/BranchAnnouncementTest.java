@@ -90,7 +90,7 @@ class BranchAnnouncementTest {
     }
 
     @Test
-    void aReplacedVersionComesBackAtTheTopAfterAnEditAtTheLeafButNotAfterADrain() throws Exception {
+    void aReplacedVersionComesBackAtTheTopWhenItIsPromotedButNotAfterADrain() throws Exception {
         Runnable announce = () -> {
             leaf.announceTo(middle);
             middle.announceTo(top);
@@ -114,6 +114,11 @@ class BranchAnnouncementTest {
                 .containsExactly(RolloutPlan.Role.SERVING, RolloutPlan.Role.REPLACED);
 
         leaf.cluster.announce("b", SimulatedLevel.application("shop", "41", null));
+        announce.run();
+        assertThat(top.cluster.problems()).singleElement().asString().contains("deploy shop --promote --version 41");
+
+        rollouts.decide("shop", RolloutAction.PROMOTE, "41", "alice", false, top.cluster.clock.instant());
+        top.cluster.registry.rolloutsChanged();
         announce.run();
         assertThat(top.upstream("shop").split().waits("41")).isFalse();
     }
