@@ -444,6 +444,8 @@ class ApplicationCommandsTest {
         assertThat(scrimp(command.split(" "))).startsWith("0 ");
         await().until(() -> get("/far").equals("wiki"));
 
+        // The status follows a moment later, and until then still shows the first hint.
+        await().until(() -> scrimp("status", "far"), text -> !text.contains("--undo"));
         String machine = command.substring(command.lastIndexOf(' ') + 1);
         assertThat(scrimp("drain", "--backend", machine)).startsWith("0 ");
         status = await().until(() -> scrimp("status", "far"), text -> text.contains("--undo"));
