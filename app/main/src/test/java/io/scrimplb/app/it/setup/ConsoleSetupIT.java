@@ -100,7 +100,7 @@ class ConsoleSetupIT {
 
     private void publishWithPassword() throws IOException {
         browser.press("Add your first application");
-        browser.click("[name=container][value=wiki]");
+        browser.click("[name=container] [value=wiki]");
         browser.type("[name=domains]", "wiki.example.com");
         browser.click("[name=https]");
         inspect("pick");

@@ -57,6 +57,7 @@ class FirstApplicationIT {
         browser.click("[name=login][value=password]");
         browser.type("[name=user-name]", "anna");
         browser.type("[name=user-password]", "open sesame");
+        browser.click("#more summary");
         browser.awaitText("#yaml", "password: [\"anna:$2");
         browser.press("Save and show the command");
         browser.awaitText("#command", "scrimp backend --join");

@@ -408,6 +408,21 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void showListsHowTheApplicationIsConnectedTo() throws Exception {
+        Files.writeString(apps.resolve("nas.yaml"), """
+                domains: nas.test
+                address: https://127.0.0.1:%d
+                backend-tls: {insecure: true}
+                proxy-protocol: v2
+                """.formatted(wiki));
+        await().until(() -> scrimp("show", "nas", "--all").contains("first-byte"));
+
+        assertThat(scrimp("show", "nas"))
+                .contains("protocol = https", "backend-tls.insecure = true", "proxy-protocol = v2")
+                .doesNotContain("backend-tls.ca", "hsts");
+    }
+
+    @Test
     void showAnswersAMistakeInAFileWithTheRightForm() throws Exception {
         for (var mistake : Map.of(
                         "domains: *.i.test",

@@ -143,6 +143,25 @@ public final class Browser implements AutoCloseable {
         new Actions(driver).sendKeys(keys).perform();
     }
 
+    /** Presses Tab until something with this text or label has the focus. */
+    void tabTo(String text) {
+        for (int i = 0; i < 60; i++) {
+            keys(Keys.TAB);
+            Object focus =
+                    run("const e = document.activeElement; return (e.ariaLabel || e.innerText || '').trim()");
+            if (String.valueOf(focus).startsWith(text)) {
+                return;
+            }
+        }
+        throw new AssertionError("the keyboard does not reach " + text);
+    }
+
+    /** Returns a property of an element's bounding rectangle. */
+    long pixels(String css, String property) {
+        return (Long) run(
+                "return Math.round(document.querySelector('%s').getBoundingClientRect().%s)".formatted(css, property));
+    }
+
     private WebElement find(String css) {
         return driver.findElement(By.cssSelector(css));
     }

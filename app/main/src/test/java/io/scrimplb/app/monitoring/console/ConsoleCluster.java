@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.console;
 
+import org.openqa.selenium.Keys;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -67,6 +68,14 @@ final class ConsoleCluster implements AutoCloseable {
 
     String url() {
         return admin.toString();
+    }
+
+    void logIn(Browser browser) {
+        browser.open(url());
+        browser.click("summary");
+        browser.type("[name=token]", TOKEN);
+        browser.keys(Keys.ENTER);
+        browser.awaitText("footer", "Logged in");
     }
 
     /** Returns the port on which applications are served. */

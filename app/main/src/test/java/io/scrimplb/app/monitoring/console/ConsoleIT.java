@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.console;
 
+import org.junit.jupiter.api.BeforeEach;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +47,14 @@ class ConsoleIT {
     static void start() throws Exception {
         browser = Browser.start(PATIENCE, "--host-resolver-rules=MAP *.test 127.0.0.1");
         cluster = new ConsoleCluster(directory);
-        browser.open(cluster.url());
+    }
+
+    /** Lets a test run without those before it. */
+    @BeforeEach
+    void logIn() {
+        if (browser.text("nav").isEmpty()) {
+            cluster.logIn(browser);
+        }
     }
 
     @AfterAll
@@ -62,6 +70,7 @@ class ConsoleIT {
     @Test
     @Order(1)
     void aWrongTokenIsRefusedAndTheRightOneLetsIn() throws Exception {
+        browser.press("Log out");
         browser.awaitText("#login", "scrimp console");
         browser.click("summary");
         browser.type("[name=token]", "wrong\u2026");
@@ -96,8 +105,10 @@ class ConsoleIT {
 
         browser.awaitText("#applications", "1 request");
         browser.awaitText("#applications", "Public");
-        assertThat(browser.text("#applications")).containsPattern("just now|\\d min ago");
         browser.awaitText("#flow", "blog");
+        open("blog");
+        assertThat(browser.text(".hero")).containsPattern("just now|\\d min ago");
+        go("/");
     }
 
     @Test
@@ -111,6 +122,7 @@ class ConsoleIT {
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
         browser.awaitText("#headline", problem.path("summary").asText());
+        browser.press("Details");
         assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\\W+", -1))
                 .containsSubsequence(problem.path("message")
                         .asText()
@@ -121,6 +133,7 @@ class ConsoleIT {
                 .startsWith(problem.at("/causes/0/message").asText())
                 .contains("To fix it: Put the endpoint back into service");
         browser.picture("broken");
+        browser.press("Show less");
 
         cluster.send("DELETE", "config/applications/gone", "");
         browser.awaitText("#headline", "All 2 applications are fine");
@@ -138,15 +151,13 @@ class ConsoleIT {
         browser.size(360, 640, true);
         try {
             browser.awaitText(".hero", "and 2 more");
-            assertThat(pixels(".hero", "height")).isLessThan(56);
-            assertThat(pixels("#applications", "top") - pixels(".hero", "bottom"))
+            assertThat(browser.pixels(".hero", "height")).isLessThan(56);
+            assertThat(browser.pixels("#applications", "top") - browser.pixels(".hero", "bottom"))
                     .isBetween(0L, 20L);
-            assertThat(pixels("#applications tbody tr", "bottom")).isLessThan(640);
-            assertThat(pixels(".hero button", "right")).isLessThan(360);
-            assertThat(browser.run("""
-                    return [...document.querySelector('#applications tbody tr').cells]
-                      .map(cell => getComputedStyle(cell, '::before'))
-                      .filter(label => label.display !== 'none').map(label => label.content).join()""")).asString().contains("Runs on", "Last 24 hours", "Last request");
+            assertThat(browser.pixels("#applications tbody tr", "bottom")).isLessThan(640);
+            assertThat(browser.pixels(".hero button", "right")).isLessThan(360);
+            assertThat(browser.text("#applications tbody tr")).contains("2 instances", "Public", "No requests");
+            assertThat(browser.pixels("#applications .note p", "height")).isLessThan(24);
             assertThat(browser.barriers()).isEmpty();
 
             browser.press("and 2 more");
@@ -167,12 +178,13 @@ class ConsoleIT {
         cluster.add("quiet");
         open("quiet");
         browser.awaitText("#traffic", "No requests in the last 24 hours");
+        browser.click("#usage summary");
         browser.awaitText("#usage", "vailability");
         assertThat(browser.text(".chart")).isEmpty();
 
         Browser.until("it is served", () -> served("quiet").startsWith("HTTP/1.1 200"));
         Browser.until("the request is described", () -> refreshed("#traffic").contains("1 request"));
-        assertThat(browser.text("#traffic")).doesNotContain("since");
+        assertThat(browser.text("#traffic")).doesNotContain(") since");
         assertThat(browser.text(".chart")).isEmpty();
         browser.press("Show chart");
         browser.awaitText("#traffic .chart", "Each bar");
@@ -190,6 +202,7 @@ class ConsoleIT {
                 };
                 dispatchEvent(new Event('refresh'));""");
         browser.awaitText("#traffic .chart", "Each bar");
+        browser.click("#usage summary");
         browser.awaitText("#usage .chart", "Transfer on each day");
         assertThat(browser.barriers()).isEmpty();
     }
@@ -255,7 +268,7 @@ class ConsoleIT {
     void anApplicationGetsAPasswordHeadersAndAHealthCheckInAFormAndLosesThePasswordAgain() throws Exception {
         go("/add");
         browser.click("[name=place][value=address]");
-        assertThat(browser.text("main")).contains("Fill in a name and its address.");
+        assertThat(browser.text("main")).contains("Fill in a domain and its address.");
         assertThat(browser.text("main [role=alert]")).isEmpty();
         browser.type("[name=name]", "notes");
         browser.type("[name=target]", "127.0.0.1:" + cluster.application());
@@ -263,6 +276,7 @@ class ConsoleIT {
         browser.click("[name=login][value=password]");
         browser.type("[name=user-name]", "anna");
         browser.type("[name=user-password]", "open sesame");
+        browser.click("#more summary");
         browser.press("Add a header");
         browser.type("[name=header-name]", "X-Frame-Options");
         browser.type("[name=header-value]", "DENY");
@@ -303,7 +317,6 @@ class ConsoleIT {
         browser.press("Add application");
         Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
 
-        browser.press("Edit");
         browser.press("Remove\u2026");
         browser.press("Remove moved");
         Browser.until("it is served again", () -> served("www").startsWith("HTTP/1.1 200"));
@@ -315,10 +328,10 @@ class ConsoleIT {
         browser.click("[name=place][value=address]");
         browser.type("[name=name]", "game");
         browser.type("[name=target]", "192.0.2.1:7777");
-        browser.click("details summary");
+        browser.click("#more summary");
         browser.click("[name=protocol] [value=udp]");
         browser.awaitText("main", "Fill in the public port.");
-        assertThat(browser.text("main")).doesNotContain("Domains", "Health check", "Headers");
+        assertThat(browser.text("main")).doesNotContain("Domains", "Health check", "headers");
 
         int port = RefusingAddress.portForLater();
         browser.type("[name=listenPort]", Integer.toString(port));
@@ -329,7 +342,6 @@ class ConsoleIT {
         browser.awaitText("main", "No flow yet");
         browser.picture("udp-page");
 
-        browser.press("Edit");
         browser.press("Remove\u2026");
         browser.press("Remove game");
         browser.awaitNoLine("main", "game");
@@ -368,6 +380,7 @@ class ConsoleIT {
         Files.writeString(file, commented);
 
         browser.press("Edit");
+        browser.click("#more summary");
         browser.press("Add a header");
         browser.type("[name=header-name]", "X-Frame-Options");
         browser.type("[name=header-value]", "DENY");
@@ -558,13 +571,13 @@ class ConsoleIT {
                 "only the wanted one is left",
                 () -> browser.run("return document.querySelectorAll('#applications tbody tr').length")
                         .equals(1L));
-        tabTo("keys");
+        browser.tabTo("keys");
         browser.keys(Keys.ENTER);
         browser.awaitText("#endpoints", addresses.get(1));
-        tabTo("Drain " + addresses.get(1));
+        browser.tabTo("Drain " + addresses.get(1));
         browser.keys(Keys.ENTER);
         browser.awaitText("dialog", "out of service?");
-        tabTo("Take out of service");
+        browser.tabTo("Take out of service");
         browser.keys(Keys.ENTER);
         browser.awaitText("#endpoints", "safe to stop");
     }
@@ -664,12 +677,6 @@ class ConsoleIT {
         }
     }
 
-    /** Returns a property of an element's bounding rectangle. */
-    private static long pixels(String css, String property) {
-        return (Long) browser.run(
-                "return Math.round(document.querySelector('%s').getBoundingClientRect().%s)".formatted(css, property));
-    }
-
     /** Asks the page to read its data again, and returns the current text of an element. */
     private static String refreshed(String css) {
         browser.run("dispatchEvent(new Event('refresh'))");
@@ -688,18 +695,5 @@ class ConsoleIT {
     private static void open(String application) {
         go(application);
         browser.awaitText("#endpoints", "Ready");
-    }
-
-    /** Presses Tab until something with this text or label has the focus. */
-    private static void tabTo(String text) {
-        for (int i = 0; i < 60; i++) {
-            browser.keys(Keys.TAB);
-            Object focus =
-                    browser.run("const e = document.activeElement; return (e.ariaLabel || e.innerText || '').trim()");
-            if (String.valueOf(focus).startsWith(text)) {
-                return;
-            }
-        }
-        throw new AssertionError("the keyboard does not reach " + text);
     }
 }

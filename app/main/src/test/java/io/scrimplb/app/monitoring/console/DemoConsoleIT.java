@@ -30,7 +30,18 @@ class DemoConsoleIT {
 
             browser.open(link.group(2) + "#/apps/jobs");
             browser.awaitText("#endpoints", "8-cores-2-GB");
+            browser.awaitText("#endpoints", "of 8 cores");
+            browser.awaitText("#endpoints", "of 2 GB");
+            String before = browser.text("#endpoints .gauge");
+            Browser.until("the load changes", () -> !browser.text("#endpoints .gauge").equals(before));
+            assertThat(browser.barriers()).isEmpty();
+            browser.picture("drf");
+
+            browser.press("Balancing");
+            browser.click("[name=policy] [value=random]");
+            browser.press("Change balancing");
             browser.awaitText("#endpoints", "Share");
+            assertThat(browser.text("#endpoints")).doesNotContain("CPU");
         }
     }
 }

@@ -35,10 +35,7 @@ class LabelledContainerConsoleIT {
                         "scrimp.domains=wiki.test",
                         "scrimp.allow=127.0.0.0/8",
                         "scrimp.password=anna:" + HASH));
-                browser.open(machine.url());
-                browser.click("summary");
-                browser.type("[name=token]", ConsoleCluster.TOKEN);
-                browser.keys(Keys.ENTER);
+machine.logIn(browser);
                 browser.awaitText("#applications", "wiki.test");
                 browser.open(machine.url() + "#/apps/wiki");
 

@@ -41,12 +41,12 @@ class OneMachineConsoleIT {
                 Browser browser = Browser.start()) {
             String text = DIARY.formatted(machine.application(), httpsPort);
             Files.writeString(file, text);
-            logIn(browser, machine);
+            machine.logIn(browser);
             assertShowsWithoutClusterTerms(browser, "#applications", "diary.test");
 
             browser.open(machine.url() + "#/apps/diary");
-            browser.awaitText("#settings", "Defined in " + file);
-            browser.awaitText("#settings", "diary.test has a certificate valid until");
+            browser.awaitText("#settings", file.toString());
+            browser.awaitText("#settings", "Valid until");
             browser.press("Edit");
             assertShowsWithoutClusterTerms(browser, ".editor", "Equivalent YAML");
             browser.type("[name=allow]", "192.0.2.0/24");
@@ -84,7 +84,7 @@ class OneMachineConsoleIT {
                 Browser browser = Browser.start()) {
             String open = DIARY.formatted(machine.application(), httpsPort);
             Path old = Files.writeString(applications.resolve("diary.yaml"), open + "allow: 192.0.2.0/24\n");
-            logIn(browser, machine);
+            machine.logIn(browser);
             browser.awaitText("#applications", "diary.test");
 
             Files.delete(old);
@@ -100,11 +100,26 @@ class OneMachineConsoleIT {
         }
     }
 
-    private static void logIn(Browser browser, ConsoleCluster machine) {
-        browser.open(machine.url());
-        browser.click("summary");
-        browser.type("[name=token]", ConsoleCluster.TOKEN);
-        browser.keys(Keys.ENTER);
+    @Test
+    @Tag(Part.BROWSERS)
+    void aSiteWithoutItsCertificateHasAWarningAndItsPageGivesTheReason() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        try (ConsoleCluster machine = startMachine(applications);
+                Browser browser = Browser.start()) {
+            String covered = DIARY.formatted(machine.application(), httpsPort);
+            Path file = Files.writeString(applications.resolve("diary.yaml"), covered.replace("diary.test", "diary.example.org"));
+            machine.logIn(browser);
+
+            browser.awaitText("#applications tr:has(.mark.warning)", "No certificate");
+            browser.click("#applications .note a");
+            browser.awaitText(".hero.warning", "No certificate covers diary.example.org");
+
+            Files.writeString(file, covered);
+            browser.awaitText("#settings", "diary.yaml");
+            browser.awaitText(".hero", "diary.test");
+            browser.awaitText("#settings", "Valid until");
+            assertThat(browser.text(".hero")).doesNotContain("no valid certificate");
+        }
     }
 
     private static void assertShowsWithoutClusterTerms(Browser browser, String css, String text) {

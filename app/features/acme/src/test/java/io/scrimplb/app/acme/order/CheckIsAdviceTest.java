@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.scrimplb.app.acme.order.SimulatedOrders.FOREIGN;
 import static io.scrimplb.app.acme.order.SimulatedOrders.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -78,6 +79,23 @@ class CheckIsAdviceTest {
     @AfterEach
     void end() {
         balancer.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {OWN, "192.168.1.5", "172.18.0.2"})
+    void aNameThatPointsIntoALanIsToldToUseAWildcard(String ownAddress) {
+        balancer.ownAddresses = Set.of(SimulatedOrders.ip(ownAddress));
+        balancer.start();
+        authority.validates = (host, type) -> false;
+        balancer.serve(HOST, new Finding(Outcome.OURS, "", List.of("192.168.1.5")));
+        balancer.serve("nas.example.com", new Finding(Outcome.NOBODY, "no answer", List.of("192.168.1.5")));
+        balancer.serve(OTHER_HOST, Finding.WRONG);
+
+        balancer.runDueOrders();
+
+        assertThat(balancer.status(HOST)).contains("use a wildcard certificate");
+        assertThat(balancer.status("nas.example.com")).contains("use a wildcard certificate");
+        assertThat(balancer.status(OTHER_HOST)).doesNotContain("wildcard");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import static io.scrimplb.testing.Patience.NEVER;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -47,6 +48,7 @@ final class MonitoredBalancer {
 
     final FakeTraffic traffic = new FakeTraffic();
     final List<ApplicationStatus> applications = new ArrayList<>();
+    final List<CertificateStatus> certificates = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();
     final Map<String, Reason> reasons = new HashMap<>();
     /** The protocol of each port. */
@@ -135,7 +137,7 @@ final class MonitoredBalancer {
                                 port.getValue(),
                                 true))
                         .toList(),
-                List.of(),
+                certificates,
                 problems,
                 List.of());
     }

@@ -1,5 +1,10 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -168,6 +173,41 @@ final class OverviewTest {
     }
 
     @Test
+    void aRowHasTheCertificateOfItsWorstDomainAndComesFirstWhileThatIsMissing() {
+        offer("blog", ":443 blog.example.com/");
+        offer("shop", ":443 shop.example.com/", ":443 shop.example.org/");
+        offer("other", ":8080 plain.example.org/", ":443 raw.example.org tls");
+        asked.certificates.add(certificate("*.example.com", null));
+
+        assertThat(row("blog").at("/certificate/state").asText()).isEqualTo("valid");
+        assertThat(row("other").has("certificate")).isFalse();
+        assertThat(row("shop").at("/certificate/message").asText()).contains("No certificate covers shop.example.org");
+        assertThat(overview.page(HistorySpan.DAY, "", 0, 1).at("/applications/0/name").asText()).isEqualTo("shop");
+
+        asked.certificates.add(certificate("shop.example.org", PlatformProblem.CERTIFICATE_EXPIRED.about("shop", arg("time", Instant.EPOCH))));
+        assertThat(row("shop").at("/certificate/state").asText()).isEqualTo("missing");
+        assertThat(row("shop").at("/certificate/message").asText()).contains("expired");
+
+        asked.certificates.add(certificate("*.example.org", null));
+        assertThat(row("shop").at("/certificate/state").asText()).isEqualTo("valid");
+        assertThat(row("shop").path("certificate").has("message")).isFalse();
+    }
+
+    @Test
+    void aWildcardThatIsBeingOrderedIsNeitherValidNorAFault() {
+        offer("blog", ":443 blog.example.com/");
+        Problem ordered = PlatformProblem.CERTIFICATE_BEING_ORDERED.about("*.example.com");
+        asked.certificates.add(new CertificateStatus("*.example.com", CertificateSource.ACME, List.of(), null, null, ordered, null));
+
+        assertThat(row("blog").at("/certificate/state").asText()).isEqualTo("ordering");
+        assertThat(row("blog").path("certificate").has("message")).isFalse();
+    }
+
+    private static CertificateStatus certificate(String host, Problem expiry) {
+        return new CertificateStatus(host, CertificateSource.ACME, List.of(host), Instant.EPOCH, Instant.EPOCH, null, expiry);
+    }
+
+    @Test
     void protectionIsOnlyWhatIsInForceForTheDomainsOfTheApplication() {
         offer("blog", ":443 a.test/", ":443 b.test/");
         AuthSpec password = new AuthSpec(Map.of("anna", "hash"), "", List.of(), List.of(), Optional.empty());
@@ -192,6 +232,7 @@ final class OverviewTest {
 
     @Test
     void anApplicationWithAProblemComesFirstAlsoIfOnlyTheOtherLoadBalancerSeesIt() {
+        asked.listeners = Map.of(443, "http");
         Stream.of("a", "b", "c", "d").forEach(name -> offer(name, ":443 " + name + ".test/"));
         fleet.get("lb-b").problems.add(TestProblems.of(Subject.application("d"), "is odd", Instant.EPOCH));
 

@@ -127,13 +127,22 @@ final class StatusChangesTest {
         assertThat(changes(well, ill))
                 .containsExactly(
                         "endpoint-ejected, application blog: " + ADDRESS
-                                + " on web-1 is ejected: it refuses connections: start the application there",
-                        "application-lost, application blog: has no healthy endpoint left");
+                                + " on web-1 is failing: it refuses connections: start the application there",
+                        "application-lost, application blog: has no healthy instance left");
         assertThat(changes(ill, ill)).isEmpty();
         assertThat(changes(ill, well))
                 .containsExactly(
                         "endpoint-fit, application blog: " + ADDRESS + " on web-1 is healthy again",
-                        "application-recovered, application blog: has an endpoint again");
+                        "application-recovered, application blog: has an instance again");
+    }
+
+    @Test
+    void aFixedAddressIsNotSaidToBeOnAMachine() {
+        Look well = new Look().blog(Map.of("static", "1.0"));
+        Look ill = new Look().blog(Map.of("static", "1.0"), EndpointFact.EJECTED);
+
+        assertThat(changes(new Look(), well)).isNotEmpty().noneMatch(line -> line.contains("static"));
+        assertThat(changes(well, ill)).contains("endpoint-ejected, application blog: " + ADDRESS + " is failing");
     }
 
     @Test

@@ -1,0 +1,263 @@
+package io.scrimplb.app.monitoring.console;
+
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import java.security.cert.Certificate;
+import java.security.KeyStore;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.openqa.selenium.Keys;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
+/** The everyday tasks with the list and the form, on the screen of a small laptop. The tests share one machine. */
+@Tag(Part.BROWSERS)
+class ManagingSitesIT {
+    /** What a browser leaves of a screen that is 768 pixels high. */
+    private static final int HEIGHT = 660;
+
+    /** Anna's password is "secret". */
+    private static final String USER = "anna:$2y$04$d9iTmJH4dTLNodKyL9UN/O6uG4sC0J1mSu57xezTwM10VXPGkQnvS";
+
+    private static final String ANNA = "Authorization: Basic YW5uYTpzZWNyZXQ=\r\n";
+
+    @TempDir
+    static Path directory;
+
+    @AutoClose
+    private static Browser browser;
+
+    @AutoClose
+    private static ScriptedEngine engine;
+
+    @AutoClose
+    private static ConsoleCluster machine;
+
+    @BeforeAll
+    static void start() throws Exception {
+        browser = Browser.start();
+        browser.size(1366, HEIGHT, false);
+        engine = new ScriptedEngine(directory);
+        engine.listen();
+        machine = new ConsoleCluster(directory, config -> config.withObject("/load-balancer-config/docker").put("socket", "unix:" + engine.socket()));
+        machine.logIn(browser);
+    }
+
+    @AfterEach
+    void noScriptHasFailedAndNoInternalWordIsShown() {
+        assertThat(browser.errors()).noneMatch(error -> error.contains("Uncaught"));
+        assertThat(browser.text("main")).doesNotContain("static-backends", "on static", "ejected", "Ejected");
+    }
+
+    @Test
+    void aContainerIsPublishedOnOneScreenAndItsRowSaysWhereItLeads() throws Exception {
+        int port = machine.application();
+        engine.run(ScriptedEngine.container("nextcloud", "127.0.0.1", port));
+        go("add");
+        browser.click("[name=place][value=container]");
+        browser.type("form input", "cloud.example.com");
+        browser.click("[name=container] [value=nextcloud]");
+        browser.awaitText("form", "Your email address");
+        assertThat(browser.pixels("form button.main", "bottom")).isLessThanOrEqualTo(768);
+
+        browser.type("form input", "cloud.test");
+        browser.awaitNoLine("form", "Your email address");
+        assertThat(browser.pixels("form", "bottom")).isLessThanOrEqualTo(HEIGHT);
+        browser.press("Add application");
+        awaitStatus("cloud", 200);
+
+        go("?filter=cloud");
+        browser.awaitText("#applications tbody", "nextcloud:" + port + " on ");
+        assertThat(browser.text("#applications tbody")).startsWith("cloud.test").doesNotContain("127.0.0.1");
+    }
+
+    @Test
+    void thePickerMarksAContainerUntilItCanBeReached() throws Exception {
+        engine.run(ScriptedEngine.container("far", "198.51.100.7", 80));
+        go("add");
+        browser.click("[name=place][value=container]");
+        browser.click("optgroup[label^='Not reachable'] [value=far]");
+        browser.awaitText(".caution", "-p 127.0.0.1::80");
+        assertThat(browser.barriers()).isEmpty();
+
+        engine.run(ScriptedEngine.container("far", "127.0.0.1", 80));
+        Browser.until("the warning is gone", () -> browser.text(".caution").isEmpty());
+        assertThat(browser.run("return document.querySelector('[name=container]').value")).isEqualTo("far");
+    }
+
+    @Test
+    void aSiteIsTakenOfflineAndPutBackFromItsRowWithTheKeyboardAlone() throws Exception {
+        machine.add("shop");
+        go("?filter=shop");
+        browser.awaitText("#applications", "shop.test");
+        browser.tabTo("Actions for shop.test");
+        browser.keys(Keys.ENTER);
+        browser.awaitText(".menu", "Take offline");
+        assertThat(browser.barriers()).isEmpty();
+        browser.keys(Keys.ESCAPE);
+        browser.awaitNoLine(".menu", "Edit");
+
+        browser.keys(Keys.ENTER, Keys.ARROW_DOWN, Keys.ARROW_DOWN, Keys.ENTER);
+        browser.awaitText("dialog", "offline?");
+        browser.keys(Keys.ENTER);
+        awaitStatus("shop", 503);
+        browser.awaitText("#applications .note", "Offline");
+        assertThat(browser.text("#applications .note")).doesNotContain("until");
+        Browser.until("the dialog is closed", () -> browser.text("dialog").isEmpty());
+
+        browser.keys(Keys.ENTER, Keys.ARROW_DOWN, Keys.ARROW_DOWN, Keys.ENTER);
+        browser.awaitText("dialog", "back online?");
+        browser.keys(Keys.ENTER);
+        awaitStatus("shop", 200);
+    }
+
+    @Test
+    void theClosedRouteOfARemovedSiteIsFoldedBelowTheListUntilItIsForgotten() throws Exception {
+        machine.add("stays");
+        addProtected("old");
+        go("");
+        browser.press("Actions for old.test");
+        browser.press("Remove");
+        browser.press("Remove old");
+
+        browser.awaitText("#unused-routes", "closed route");
+        browser.press("Close");
+        assertThat(browser.text("#unused-routes")).doesNotContain("old.test");
+        assertThat(browser.pixels("#unused-routes", "top")).isGreaterThan(browser.pixels("#applications", "bottom"));
+        awaitStatus("old", 503);
+        browser.click("#unused-routes summary");
+        browser.press("Forget http://old.test");
+        browser.awaitText("dialog", "password");
+        browser.press("Forget");
+        awaitStatus("old", 404);
+    }
+
+    @Test
+    void removingALabelledContainerSaysWhereItIsDefinedAndOffersToTakeItOffline() throws Exception {
+        engine.run(ScriptedEngine.container("git", "127.0.0.1", machine.application(), "scrimp.domains=git.test"));
+        awaitStatus("git", 200);
+        go("apps/git");
+
+        browser.press("Remove");
+        browser.awaitText("dialog", "container git");
+        browser.press("Take offline");
+
+        awaitStatus("git", 503);
+    }
+
+    @Test
+    void theUsersAndNetworksOfAnotherSiteAreCopied() throws Exception {
+        addProtected("first");
+        go("add");
+        browser.type("[name=domains]", "second.test");
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", Integer.toString(machine.application()));
+
+        browser.press("Copy from");
+        browser.click("[name=source] [value=first]");
+        browser.press("Copy");
+        browser.press("Add application");
+
+        browser.awaitText("#settings", "127.0.0.0/8");
+        awaitStatus("second", 401);
+        assertThat(machine.response("second", "/", ANNA)).startsWith("HTTP/1.1 200");
+    }
+
+    @Test
+    void rawTcpDeletesAPasswordOnlyAfterAsking() throws Exception {
+        addProtected("raw");
+        go("apps/raw/edit");
+        browser.click("[name=protocol] [value=tcp]");
+        browser.type("[name=listenPort]", Integer.toString(RefusingAddress.portForLater()));
+
+        browser.press("Save");
+        browser.awaitText("dialog", "Delete the password of raw?");
+        browser.press("Cancel");
+        assertThat(machine.send("GET", "config/static-backends/raw", "")).contains("anna");
+
+        browser.press("Save");
+        browser.press("Delete the password");
+        browser.awaitText("#settings", "tcp");
+        assertThat(machine.send("GET", "config/static-backends/raw", "")).doesNotContain("anna");
+    }
+
+    @Test
+    void aSelfSignedTargetIsAcceptedByTheCheckboxAndByTheHintAsItIsPrinted() throws Exception {
+        HttpsServer server = startUntrustedServer();
+        try {
+            go("add");
+            browser.type("[name=domains]", "nas.test");
+            browser.click("[name=place][value=address]");
+            browser.type("[name=target]", "https://127.0.0.1:" + server.getAddress().getPort());
+            browser.click("[name=selfSigned]");
+            browser.press("Add application");
+            browser.awaitText("#settings", "backend-tls.insecure");
+            awaitStatus("nas", 204);
+
+            browser.press("Edit");
+            browser.click("[name=selfSigned]:checked");
+            browser.press("Save");
+            await("the failure is reported").atMost(PATIENCE).until(() -> machine.request("nas", "/") != 204 && machine.send("GET", "problems", "").contains("self-signed"));
+            browser.awaitText(".hero", "self-signed");
+            String hint = browser.text(".hero code");
+
+            browser.press("Edit YAML");
+            browser.awaitText("#verdict", "No errors");
+            String text = (String) browser.run("return document.querySelector('textarea').value");
+            browser.type("textarea", text + "backend-tls.insecure: true");
+            browser.awaitText("#verdict", "backend-tls: {insecure: VALUE}");
+            browser.type("textarea", text + hint);
+            browser.press("Save");
+            awaitStatus("nas", 204);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private static HttpsServer startUntrustedServer() throws Exception {
+        var issued = TestCertificateAuthority.root("Unknown CA").issue("nas.test");
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        store.setKeyEntry("nas", issued.pair().getPrivate(), new char[0], new Certificate[] {issued.leaf()});
+        KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+        keys.init(store, new char[0]);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), null, null);
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(context));
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        server.start();
+        return server;
+    }
+
+    private static void addProtected(String name) throws Exception {
+        machine.add(name);
+        machine.send("PATCH", "config/static-backends/" + name, "{\"password\": \"" + USER + "\", \"allow\": \"127.0.0.0/8\"}");
+        awaitStatus(name, 401);
+    }
+
+    private static void awaitStatus(String name, int status) {
+        await().atMost(PATIENCE).ignoreException(ConnectException.class).untilAsserted(() -> assertThat(machine.request(name, "/")).isEqualTo(status));
+    }
+
+    private static void go(String page) {
+        browser.open(machine.url() + "?" + System.nanoTime() + "#/" + page);
+    }
+}
