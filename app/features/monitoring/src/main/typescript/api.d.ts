@@ -59,6 +59,7 @@ declare namespace Api {
     addresses?: string | string[];
     allow?: string | string[];
     'application-port'?: number | string;
+    'backend-tls'?: { insecure?: boolean | string };
     balance?: string | { policy?: string };
     container?: string;
     domain?: string | string[];

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.upstream.Upstream;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
@@ -655,6 +657,12 @@ public final class ProxyEngine implements ProxyServer {
         @Override
         public Collection<UpstreamCondition> conditions() {
             return compiled.conditions(loops.nanoTime());
+        }
+
+        @Override
+        public Map<String, ResourceUse> resourceUse(String application) {
+            Upstream upstream = context.snapshot().upstreams().get(application);
+            return upstream == null ? Map.of() : upstream.resourceUse(loops.nanoTime());
         }
 
         @Override

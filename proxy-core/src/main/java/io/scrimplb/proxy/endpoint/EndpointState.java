@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.endpoint;
 
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.spec.Capacity;
@@ -128,6 +129,16 @@ public final class EndpointState {
      */
     public @Nullable ExpectedUse expectedUse() {
         return expectedUse;
+    }
+
+    /** Returns the present estimate, or empty if none is kept or the last report has expired. */
+    public Optional<ResourceUse> resourceUse(long nowNanos) {
+        EndpointLoad reported = load;
+        ExpectedUse expected = expectedUse;
+        if (reported == null || expected == null || !reported.isCurrent(nowNanos)) {
+            return Optional.empty();
+        }
+        return Optional.of(new ResourceUse(expected.cpu(reported.cpu(), reported.cores()), reported.cores(), expected.memory(reported.memory(), reported.memoryBytes()), reported.memoryBytes()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.telemetry;
 
+import java.util.Map;
 import java.util.Collection;
 import java.util.function.Predicate;
 
@@ -28,6 +29,14 @@ public interface TrafficCounters {
 
     /** Returns each application's current queue length and the state of its endpoints. */
     Collection<UpstreamCondition> conditions();
+
+    /**
+     * Returns the estimates of the policy {@code drf}, keyed by {@link EndpointCounters#backend}. Empty if the application
+     * has another policy. Endpoints without a size or a recent report are omitted.
+     */
+    default Map<String, ResourceUse> resourceUse(String application) {
+        return Map.of();
+    }
 
     /** Number of current routes. */
     int routes();

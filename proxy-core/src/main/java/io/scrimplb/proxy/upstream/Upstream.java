@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.upstream;
 
+import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.telemetry.ResourceUse;
+import java.util.HashMap;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
@@ -235,6 +238,20 @@ public record Upstream(
             }
         }
         return false;
+    }
+
+    /** See {@link io.scrimplb.proxy.telemetry.TrafficCounters#resourceUse}. */
+    public Map<String, ResourceUse> resourceUse(long nowNanos) {
+        BalancePolicy policy = spec.policy() instanceof BalancePolicy.Sticky sticky ? sticky.first() : spec.policy();
+        if (!(policy instanceof BalancePolicy.DominantResource)) {
+            return Map.of();
+        }
+        Map<String, ResourceUse> uses = new HashMap<>();
+        for (Endpoint endpoint : endpoints) {
+            EndpointState known = endpoint.state();
+            known.resourceUse(nowNanos).ifPresent(use -> uses.put(known.counters().backend(), use));
+        }
+        return uses;
     }
 
     /** Returns the current state of the queue and of each endpoint. */

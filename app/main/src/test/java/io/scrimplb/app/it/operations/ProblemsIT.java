@@ -291,7 +291,7 @@ class ProblemsIT {
     }
 
     private void faultsOfFiles() throws Exception {
-        String broken = "A file in apps.d on web1 is broken";
+        String broken = "An application file on web1 is broken";
         fault(
                 "a file is no YAML",
                 broken,
@@ -307,7 +307,7 @@ class ProblemsIT {
                 () -> application("intranet", alive, "filters: [{deny: [10.0.0.0/8]}]"));
         fault(
                 "a key has no effect",
-                "A file in apps.d on web1 needs attention",
+                "An application file on web1 needs attention",
                 "balance.key has no effect",
                 () -> application("wiki", alive, "balance: {policy: random, key: path}"),
                 () -> application("wiki", alive, ""));

@@ -279,7 +279,7 @@ public record Problem(
     private String render(String template) {
         StringBuilder text = new StringBuilder();
         int position = 0;
-        for (int open = template.indexOf('{'); open >= 0; open = template.indexOf('{', position)) {
+        for (int open = nextPlaceholder(template, 0); open >= 0; open = nextPlaceholder(template, position)) {
             int close = template.indexOf('}', open);
             String parameter = template.substring(open + 1, close);
             String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
@@ -289,5 +289,12 @@ public record Problem(
             position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
         }
         return text.append(template, position, template.length()).toString();
+    }
+
+    /** Returns the index of the next placeholder, or -1. Braces around several words, as in YAML, are ordinary text. */
+    static int nextPlaceholder(String template, int from) {
+        int open = template.indexOf('{', from);
+        boolean isText = open >= 0 && template.lastIndexOf(' ', template.indexOf('}', open)) > open;
+        return isText ? nextPlaceholder(template, open + 1) : open;
     }
 }

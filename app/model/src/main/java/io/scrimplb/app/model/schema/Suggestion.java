@@ -64,6 +64,10 @@ public final class Suggestion {
      * @param known the keys that are valid in its place
      */
     static Optional<String> adviceAmong(String key, Collection<String> known, Syntax syntax) {
+        String[] path = key.split("\\.", -1);
+        if (path.length == 2 && known.contains(path[0]) && path[1].matches("[a-z-]{1,40}")) {
+            return Optional.of("write it as in " + syntax.format(path[0], "{" + path[1] + ": VALUE}"));
+        }
         return SYNONYMS.lines()
                 .flatMap(line -> advice(key.toLowerCase(Locale.ROOT), line).stream())
                 .map(example -> example.split("=", 2))

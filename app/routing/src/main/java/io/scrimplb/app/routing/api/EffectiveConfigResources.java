@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.api;
 
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -165,16 +166,10 @@ public record EffectiveConfigResources(
         }
         SharedConfig decided = shared.get();
         var own = now.definitions().get(name);
-        List<EffectiveValue> values = new ArrayList<>(loaded.get()
-                .config()
-                .loadBalancer()
-                .defaults()
-                .with(decided)
-                .values(
-                        own == null ? Application.named(name) : own.application(),
-                        own == null
-                                ? ValueOrigin.DEFAULT
-                                : offeredBy(own.source().handle(), name, decided)));
+        Application defined = own == null ? Application.named(name) : own.application();
+        ValueOrigin origin = own == null ? ValueOrigin.DEFAULT : offeredBy(own.source().handle(), name, decided);
+        List<EffectiveValue> values = new ArrayList<>(ApplicationSchema.optionValues(defined, origin));
+        values.addAll(loaded.get().config().loadBalancer().defaults().with(decided).values(defined, origin));
         loaded.get().addInheritedTimeouts(values);
         addMaintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {

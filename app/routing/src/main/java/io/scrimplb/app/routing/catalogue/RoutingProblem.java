@@ -100,7 +100,8 @@ public enum RoutingProblem implements ProblemCode {
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
             "Check the application's certificate and its 'backend-tls' setting. To accept a self-signed certificate,"
-                    + " set backend-tls.insecure to true, or add the label scrimp.backend-tls.insecure=true. If the"
+                    + " tick that box under Edit in the console, write 'backend-tls: {insecure: true}' in its definition,"
+ + " or add the label scrimp.backend-tls.insecure=true. If the"
                     + " application does not speak HTTPS, set its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(
             Subject.APPLICATION,
@@ -222,7 +223,7 @@ public enum RoutingProblem implements ProblemCode {
             "host name",
             "{machine} cannot resolve {name}",
             "The host name no longer resolves, so its last known addresses remain in use.",
-            "Correct the name in static-backends, or fix the DNS server.")),
+            "Correct the name in the application's address, or fix the DNS server.")),
     DIRECTORIES_UNSUPPORTED(error(
             Subject.APPLICATION,
             "{name} cannot be served",

@@ -57,7 +57,7 @@ public enum RegistryProblem implements ProblemCode {
 
     // Errors in an application's definition.
     STATIC_ADDRESS_UNRESOLVED(leftOut(
-            "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
+            "The host {host} could not be resolved, so that endpoint is left out.",
             "Correct the address, or check the name server.")),
     APPLICATION_PORT_MISSING(leftOut(
             "The definition from {source} needs either 'port' or a filter that responds to all requests.",

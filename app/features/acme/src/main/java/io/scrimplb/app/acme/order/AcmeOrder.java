@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.seed.address.PrivateAddresses;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
@@ -132,12 +133,12 @@ record AcmeOrder(
         return PreflightCheck.advise(host, inTurn, probe(), resolved, own, tried);
     }
 
-    /** Runs our own check, and returns the type of challenge with which the order goes on. */
-    private AcmeConfig.Challenge chooseChallenge(Objection.Handler objections)
+    /** Acts on our own check, and returns the type of challenge with which the order goes on. */
+    private AcmeConfig.Challenge chooseChallenge(PreflightCheck.Advice advice, Objection.Handler objections)
             throws OrderFailure, InterruptedException {
-        PreflightCheck.Advice advice = check();
         if (advice.objection().isPresent()) {
-            objections.overrule(advice.objection().get());
+            Objection objection = advice.objection().get();
+objections.overrule(new Objection(objection.explanation() + lanAdvice(), objection.isNegative()));
         }
         if (advice.objection().filter(Objection::isNegative).isPresent()) {
             // These orders are rare, so they take turns among themselves rather than with the checks between them.
@@ -147,8 +148,22 @@ record AcmeOrder(
         return advice.type();
     }
 
+    /**
+     * Returns a sentence to append to a failure if the host name points into a LAN, or else an empty string. That alone is
+     * no objection, because the CA may get another address from DNS than we do.
+     */
+    private String lanAdvice() {
+        if (context.settings().privateAuthority()) {
+            return "";
+        }
+        Collection<InetAddress> resolved = context.resolve(host);
+        boolean isInLan = !resolved.isEmpty() && resolved.stream().allMatch(address -> PrivateAddresses.isPrivate(address) && !address.isLoopbackAddress());
+        return isInLan ? ". The name points into a LAN, which the CA cannot reach; use a wildcard certificate" : "";
+    }
+
     IssuedCertificate run(Objection.Handler objections) throws OrderFailure, InterruptedException {
-        AcmeConfig.Challenge type = chooseChallenge(objections);
+        PreflightCheck.Advice advice = check();
+        AcmeConfig.Challenge type = chooseChallenge(advice, objections);
         try {
             AcmeAccount account = account();
             try {
@@ -157,7 +172,12 @@ record AcmeOrder(
                 boolean resumed =
                         record.order().equals(Optional.of(order.getLocation().toString()));
                 for (Authorization authorization : order.getAuthorizations()) {
-                    new DomainValidation(context, host, type, objections).run(authorization, resumed);
+                    try {
+new DomainValidation(context, host, type, objections).run(authorization, resumed);
+} catch (OrderFailure refusal) {
+boolean needsAdvice = advice.objection().isEmpty() && type != AcmeConfig.Challenge.DNS_01;
+throw needsAdvice ? refusal.withAdvice(lanAdvice()) : refusal;
+}
                 }
                 return finish(order);
             } catch (AcmeServerException e) {

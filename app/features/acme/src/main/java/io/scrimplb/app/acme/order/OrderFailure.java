@@ -187,4 +187,10 @@ final class OrderFailure extends Exception {
     static String excerpt(String text) {
         return UntrustedText.shorten(UntrustedText.oneLine(text), MAX_REASON_CHARACTERS);
     }
+
+    /** Returns a copy whose reason ends with {@code advice}, even if the rest has to be shortened. */
+    OrderFailure withAdvice(String advice) {
+        String shortened = UntrustedText.shorten(reason(), MAX_REASON_CHARACTERS - advice.length());
+        return new OrderFailure(kind, shortened + advice, notBefore, forAllHosts, resumable);
+    }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.api;
 
+import java.util.Set;
 import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.engine.Container;
@@ -18,10 +19,13 @@ import java.util.stream.Collectors;
 record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) implements Resource.Handler {
     /** @param ports the TCP ports that the container exposes
      * @param applications the applications that already lead to it */
-    record Running(String name, List<Integer> ports, List<String> applications) {}
+    record Running(String name, List<Integer> ports, List<String> applications, boolean reachable) {}
 
-    /** @param watched whether Docker support is on */
-    record Listing(boolean watched, List<Running> containers) {}
+    /**
+     * @param watched whether Docker support is on
+     * @param network see {@link ContainerWatcher#applicationNetwork}
+     */
+    record Listing(boolean watched, List<Running> containers, Optional<String> network) {}
 
     Resource resource() {
         return new Resource("GET", "/api/v1/containers", Access.OPERATE, this);
@@ -37,14 +41,15 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
                 .filter(Application::hasContainerAddress)
                 .collect(Collectors.groupingBy(
                         Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
+        Set<String> unreachable = watcher.map(ContainerWatcher::unreachableContainers).orElse(Set.of());
         List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
                 .filter(container -> container.state().runs())
                 .sorted(Comparator.comparing(Container::name))
                 .map(container -> new Running(
                         container.name(),
                         List.copyOf(container.exposed()),
-                        applications.getOrDefault(container.name(), List.of())))
+                        applications.getOrDefault(container.name(), List.of()), !unreachable.contains(container.name())))
                 .toList();
-        return Reply.jsonLine(200, new Listing(watcher.isPresent(), running));
+        return Reply.jsonLine(200, new Listing(watcher.isPresent(), running, watcher.flatMap(ContainerWatcher::applicationNetwork)));
     }
 }

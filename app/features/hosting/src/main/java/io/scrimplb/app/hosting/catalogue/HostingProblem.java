@@ -12,14 +12,14 @@ import io.scrimplb.app.model.problem.Subject;
 public enum HostingProblem implements ProblemCode {
     APPLICATION_FILE_INVALID(error(
             Subject.APPLICATION_FILE,
-            "A file in apps.d on {machine} is broken",
+            "An application file on {machine} is broken",
             "{errors}.",
             "Correct this, and check the result with 'scrimp status'.")),
     APPLICATION_FILE_WARNING(
-            warning(Subject.APPLICATION_FILE, "A file in apps.d on {machine} needs attention", "{warning}.", "")),
+            warning(Subject.APPLICATION_FILE, "An application file on {machine} needs attention", "{warning}.", "")),
     APPLICATION_FILE_MISSING(error(
             Subject.APPLICATION_FILE,
-            "A file in apps.d on {machine} is broken",
+            "An application file on {machine} is broken",
             "No valid file defines {application} any more. The application keeps its previous definition until the errors"
                     + " are fixed.",
             "Correct the files that have errors.")),

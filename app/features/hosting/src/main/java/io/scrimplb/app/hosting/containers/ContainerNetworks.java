@@ -32,6 +32,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
     private static final String SHARED = "container:";
+    private static final int ANY_PORT = 0;
 
     /**
      * A candidate address for reaching a container's port.
@@ -130,6 +131,14 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                                 && !networkPath.address().getAddress().isLoopbackAddress()))
                 .toList();
         return tunnels || everywhere.isEmpty() ? networkPaths : everywhere;
+    }
+
+    /** Returns whether there is an address for any port of the container, whether or not it listens there. */
+    boolean reaches(Container container, Collection<Container> all) {
+        Container.Networking networking = networking(container, all);
+        return !to(container, ANY_PORT, false, all).isEmpty()
+                || networking.published().keySet().stream().anyMatch(port -> !to(container, port, false, all).isEmpty())
+                || networking.publishedUdp().keySet().stream().anyMatch(port -> !to(container, port, true, all).isEmpty());
     }
 
     /**

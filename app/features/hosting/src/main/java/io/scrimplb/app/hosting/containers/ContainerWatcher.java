@@ -227,6 +227,18 @@ public final class ContainerWatcher implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns the names of the containers to which this process has no network route. */
+    public Set<String> unreachableContainers() {
+        ContainerNetworks networks = networks();
+        List<Container> all = containers;
+        return all.stream().filter(container -> !networks.reaches(container, all)).map(Container::name).collect(Collectors.toSet());
+    }
+
+    /** Returns the network that applications should join, or empty if this process is not in a container. */
+    public Optional<String> applicationNetwork() {
+        return networks().ownNetwork(containers).map(Container.Network::name);
+    }
+
     /** Returns all containers of the engine, with or without labels. */
     public List<Container> containers() {
         return containers;

@@ -118,7 +118,7 @@ final class StatusReader {
                     version,
                     ApplicationEntry.Condition.FIT,
                     TrafficFigures.NONE,
-                    List.of());
+                    Optional.empty(), List.of());
         }
     }
 }

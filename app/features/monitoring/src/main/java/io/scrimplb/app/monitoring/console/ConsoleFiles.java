@@ -36,6 +36,8 @@ public final class ConsoleFiles {
             script("changes.js"),
             script("actions.js"),
             script("overview.js"),
+            script("facts.js"),
+            script("applications.js"),
             script("application.js"),
             script("editor.js"),
             script("editor-plan.js"),

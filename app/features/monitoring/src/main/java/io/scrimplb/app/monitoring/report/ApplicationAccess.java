@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.model.application.Application;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -37,12 +38,17 @@ final class ApplicationAccess {
 
     private static final int MAX_MACHINES = 100;
 
-    /** @param ports listed only if there are no URLs */
+    /**
+     * @param ports listed only if there are no URLs
+     * @param addresses those of a shared definition as they were written, with their host names
+     */
     record Description(
             int urlCount,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> urls,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> ports,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> machines,
+@JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> addresses,
+Optional<ApplicationCertificates.Coverage> certificate,
             @JsonUnwrapped Restrictions restrictions,
             Optional<String> redirect,
             Optional<Closed> maintenance) {}
@@ -55,12 +61,14 @@ final class ApplicationAccess {
     record Closed(String message, Optional<Instant> until) {}
 
     private final List<ListenerStatus> listeners;
+    private final ApplicationCertificates certificates;
     private final Map<String, List<FilterSpec>> filters = new HashMap<>();
     private final SharedConfig shared;
 
     /** @param names the names of the applications that will be described */
-    ApplicationAccess(List<ListenerStatus> listeners, ProxySpec spec, SharedConfig shared, Set<String> names) {
+    ApplicationAccess(List<ListenerStatus> listeners, ApplicationCertificates certificates, ProxySpec spec, SharedConfig shared, Set<String> names) {
         this.listeners = listeners;
+this.certificates = certificates;
         this.shared = shared;
         for (UpstreamSpec upstream : spec.upstreams()) {
             if (names.contains(upstream.name())) {
@@ -98,12 +106,20 @@ final class ApplicationAccess {
                 urls.size(),
                 urls.stream().limit(maxUrls).toList(),
                 urls.isEmpty() ? ports : List.of(),
-                machines,
+machines, addresses(application.name()), certificates.of(application),
                 restrictions,
                 redirect,
                 shared.application(application.name())
                         .maintenance(Instant.now())
                         .map(closed -> new Closed(closed.message(), closed.until())));
+    }
+
+    private List<String> addresses(String name) {
+        return shared.staticBackends().stream()
+                .filter(endpoint -> endpoint.name().equals(name) && endpoint.host() != null)
+                .map(Application::endpointName)
+                .limit(MAX_MACHINES)
+                .toList();
     }
 
     /** Returns the URL for a route, or empty for a wildcard or raw TCP route. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -41,6 +42,7 @@ public record ApplicationEntry(
     /**
      * An endpoint of the application. Most fields are documented in {@link EndpointStatus}.
      *
+     * @param load only with the policy {@code drf}: the highest estimate of any load balancer
      * @param loadBalancers the names of the load balancers that see the endpoint in the state given by {@code
      *     condition}; empty if they all agree on the state
      */
@@ -54,6 +56,7 @@ public record ApplicationEntry(
             @JsonInclude(Include.ALWAYS) @Nullable String version,
             @JsonUnwrapped Condition condition,
             @JsonUnwrapped TrafficFigures figures,
+Optional<ResourceUse> load,
             @JsonInclude(Include.NON_DEFAULT) List<String> loadBalancers) {
         public String displayName() {
             return name.isEmpty() ? label : name;

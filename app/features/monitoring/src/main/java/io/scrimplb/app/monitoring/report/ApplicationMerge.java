@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
+import java.util.Comparator;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
@@ -116,6 +118,7 @@ final class ApplicationMerge {
                 worst,
                 TrafficFigures.sum(
                         reports.stream().map(report -> report.entry.figures()).toList()),
+reports.stream().flatMap(report -> report.entry.load().stream()).max(Comparator.comparingDouble(ResourceUse::dominantShare)),
                 seenBy.size() < reports.size() ? seenBy : List.of());
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.sun.management.OperatingSystemMXBean;
@@ -169,11 +170,12 @@ public final class LocalReport {
         return shown.stream().map(application -> application(application, sample, why, maxDomains));
     }
 
-    private static ApplicationEntry application(
+    private ApplicationEntry application(
             ApplicationStatus application, TrafficSample sample, Map<String, Reason> why, int maxDomains) {
         Map<String, Double> errors = new HashMap<>();
         sample.errors(application.name())
                 .forEach((cause, rate) -> errors.put(cause.label(), TrafficStats.rounded(rate)));
+        Map<String, ResourceUse> loads = traffic.resourceUse(application.name());
         RolloutStatus rollout = application.rollout();
         return new ApplicationEntry(
                 application.name(),
@@ -184,7 +186,7 @@ public final class LocalReport {
                 TrafficFigures.forMerging(sample.application(application.name(), application.waiting())),
                 errors,
                 application.endpoints().stream()
-                        .map(endpoint -> endpoint(application, endpoint, sample, why))
+                        .map(endpoint -> endpoint(application, endpoint, sample, why, loads))
                         .toList(),
                 rollout.plan().versions().stream()
                         .map(version -> Version.of(version, rollout))
@@ -194,7 +196,7 @@ public final class LocalReport {
     }
 
     private static Endpoint endpoint(
-            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, Reason> why) {
+            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, Reason> why, Map<String, ResourceUse> loads) {
         Reason reason = why.get(application.name() + ' ' + endpoint.address());
         return new Endpoint(
                 endpoint.address(),
@@ -206,6 +208,7 @@ public final class LocalReport {
                 endpoint.version(),
                 Condition.of(endpoint, reason == null ? null : reason.describe(application.isUdp())),
                 TrafficFigures.forMerging(sample.endpoint(application.name(), endpoint.address())),
+Optional.ofNullable(loads.get(endpoint.address())),
                 List.of());
     }
 

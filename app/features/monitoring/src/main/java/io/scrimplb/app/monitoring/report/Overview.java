@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.monitoring.report.ApplicationCertificates.Coverage;
+import java.util.HashMap;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -42,7 +44,7 @@ public record Overview(
     private static final String PROBLEMS = "problems";
 
     /**
-     * Returns one page of applications, sorted by severity (errors, then warnings) and then by name.
+     * Returns one page of applications, sorted by severity (errors, then warnings) and then by domain.
      *
      * @param filter a substring of a name, domain, machine or address; empty to match everything
      * @param limit from 0 to {@link #MAX_ROWS}
@@ -54,9 +56,14 @@ public record Overview(
         String wanted = filter.strip().toLowerCase(Locale.ROOT);
         List<ApplicationStatus> matched = new ArrayList<>(status.applications());
         matched.removeIf(application -> !wanted.isEmpty() && !matches(application, wanted));
-        matched.sort(
-                Comparator.comparingInt((ApplicationStatus application) -> rank(byApplication.get(application.name())))
-                        .thenComparing(ApplicationStatus::name));
+        ApplicationCertificates certificates = certificates(status);
+        Map<String, Integer> ranks = new HashMap<>();
+        for (ApplicationStatus application : matched) {
+            ranks.put(application.name(), rank(byApplication.get(application.name()), certificates.of(application)));
+        }
+        matched.sort(Comparator.comparingInt((ApplicationStatus application) -> ranks.getOrDefault(application.name(), 0))
+                .thenComparing(Overview::title)
+                .thenComparing(ApplicationStatus::name));
         List<ApplicationStatus> page =
                 matched.stream().skip(offset).limit(limit).toList();
         List<String> names = page.stream().map(ApplicationStatus::name).toList();
@@ -80,7 +87,7 @@ public record Overview(
         answer.set(PROBLEMS, Entries.write(problems.stream().limit(MAX_PROBLEMS)));
         answer.put("matched", matched.size());
         ArrayNode rows = answer.putArray("applications");
-        var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.copyOf(names));
+        var access = new ApplicationAccess(status.listeners(), certificates, spec.get(), shared.get(), Set.copyOf(names));
         for (ApplicationStatus application : page) {
             row(entries, application.name(), byApplication).ifPresent(row -> {
                 row.setAll(Json.tree(access.describe(application, URLS_OF_ROW)));
@@ -100,7 +107,7 @@ public record Overview(
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         return row(entries, name, byApplication(fleet.problems())).map(row -> {
             Status status = fleet.recentStatus();
-            var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
+            var access = new ApplicationAccess(status.listeners(), certificates(status), spec.get(), shared.get(), Set.of(name));
             status.applications().stream()
                     .filter(application -> application.name().equals(name))
                     .forEach(application -> row.setAll(Json.tree(access.describe(application, URLS_OF_ONE))));
@@ -132,8 +139,20 @@ public record Overview(
      * Returns 0 if an application has errors, 1 if it has only lesser problems, and 2 if it has none. The list must be
      * sorted with errors first.
      */
-    private static int rank(@Nullable List<ProblemEntry> problems) {
-        return problems == null ? 2 : problems.get(0).isError() ? 0 : 1;
+    private static int rank(@Nullable List<ProblemEntry> problems, Optional<Coverage> certificate) {
+        if (problems != null) {
+            return problems.get(0).isError() ? 0 : 1;
+        }
+        return certificate.filter(Coverage::needsAttention).isPresent() ? 1 : 2;
+    }
+
+    /** Returns the first domain, or the name of an application that has none. */
+    private static String title(ApplicationStatus application) {
+        return application.routes().stream().map(Route::host).filter(host -> !host.isEmpty() && !host.startsWith("*")).findFirst().orElse(application.name());
+    }
+
+    private ApplicationCertificates certificates(Status status) {
+        return new ApplicationCertificates(status, https.get().equals("acme"));
     }
 
     private static boolean matches(ApplicationStatus application, String filter) {

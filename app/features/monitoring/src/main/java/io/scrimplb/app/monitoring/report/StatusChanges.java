@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
@@ -95,17 +96,14 @@ final class StatusChanges {
             ApplicationStatus was = known.remove(application.name());
             Target target = Target.ofApplication(application.name());
             if (was == null) {
+String places = application.endpoints().stream().filter(endpoint -> !isStatic(endpoint)).map(StatusChanges::place).distinct().collect(Collectors.joining(", "));
                 events.add(ClusterEvent.info(
                         "application-appeared",
                         target.withMachine(
                                 application.endpoints().isEmpty()
                                         ? ""
                                         : application.endpoints().get(0).machine()),
-                        (application.endpoints().isEmpty() ? "has appeared" : "has appeared on ")
-                                + application.endpoints().stream()
-                                        .map(StatusChanges::place)
-                                        .distinct()
-                                        .collect(Collectors.joining(", "))));
+                        places.isEmpty() ? "has appeared" : "has appeared on " + places));
                 continue;
             }
             if (!was.endpoints().equals(application.endpoints())) {
@@ -117,10 +115,10 @@ final class StatusChanges {
                         "application-lost",
                         target,
                         application.endpoints().isEmpty()
-                                ? "has lost its last endpoint"
-                                : "has no healthy endpoint left"));
+                                ? "has lost its last instance"
+                                : "has no healthy instance left"));
             } else if (!fit(was) && fit(application)) {
-                events.add(ClusterEvent.info("application-recovered", target, "has an endpoint again"));
+                events.add(ClusterEvent.info("application-recovered", target, "has an instance again"));
             }
         }
         known.keySet()
@@ -171,7 +169,7 @@ final class StatusChanges {
             facts.removeAll(gone);
             for (EndpointFact fact : facts) {
                 boolean wanted = fact != EndpointFact.EJECTED && fact != EndpointFact.UNHEALTHY;
-                String message = name(endpoint) + " is " + fact.label();
+                String message = name(endpoint) + " is " + (fact == EndpointFact.EJECTED ? "failing" : fact.label());
                 String kind = "endpoint-" + fact.label();
                 events.add(
                         wanted
@@ -184,12 +182,19 @@ final class StatusChanges {
         }
     }
 
+    private static boolean isStatic(EndpointStatus endpoint) {
+return endpoint.member().equals(EndpointSpec.STATIC_MEMBER);
+}
+
     private static String place(EndpointStatus endpoint) {
+        if (isStatic(endpoint)) {
+return endpoint.label();
+}
         return endpoint.machine().isEmpty() ? endpoint.member() : endpoint.machine();
     }
 
     private static String name(EndpointStatus endpoint) {
-        return endpoint.machine().isEmpty() ? endpoint.label() + " on " + endpoint.member() : endpoint.label();
+        return endpoint.machine().isEmpty() && !isStatic(endpoint) ? endpoint.label() + " on " + endpoint.member() : endpoint.label();
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {

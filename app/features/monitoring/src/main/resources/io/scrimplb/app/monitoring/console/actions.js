@@ -1,8 +1,9 @@
 // The dialogs in which an operator changes one thing.
-import { applicationPath, read, readDocument, send } from './api.js';
+import { applicationPath, filePath, read, readDocument, readFile, send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
+import { instanceName, titleOf } from './facts.js';
 import { list, plural } from './format.js';
-import { Field, html, notifyFailure, Select } from './ui.js';
+import { currentRoute, Field, html, notifyFailure, Select } from './ui.js';
 
 /** @import { Question } from './changes.js' */
 
@@ -40,12 +41,12 @@ const outOfService = {
 export function drain(application, endpoint) {
   change({
     ...outOfService,
-    title: `Take ${endpoint.label} out of service?`,
+    title: `Take ${instanceName(endpoint)} out of service?`,
     text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.
-      If no endpoint is left, clients get 503.`,
+      If no instance is left, clients get 503.`,
     step: ({ state }) => ({
       ...ofEndpoint(application, endpoint, { state }),
-      comment: `${verb(state)} ${endpoint.label} for ${application}`,
+      comment: `${verb(state)} ${instanceName(endpoint)} for ${application}`,
     }),
   });
 }
@@ -64,7 +65,7 @@ function reading(action) {
 /** Drains the endpoint that a problem blames. */
 export const drainAt = reading(async (/** @type {string} */ application, /** @type {string} */ address) => {
   const endpoint = (await read(applicationPath(application))).endpoints.find(one => one.address === address);
-  if (!endpoint) throw new Error('This endpoint is gone.');
+  if (!endpoint) throw new Error('This instance is gone.');
   drain(application, endpoint);
 });
 
@@ -76,11 +77,11 @@ export const enable = reading(async (/** @type {string} */ application, /** @typ
   const own = (await readDocument(`applications/${application}`)).content?.endpoints?.[endpoint.address]?.state;
   if (machine && !own) return enableMachine(machine);
   return change({
-    title: `Put ${endpoint.label} back into service?`,
+    title: `Put ${instanceName(endpoint)} back into service?`,
     action: 'Put back',
     step: () => ({
       ...ofEndpoint(application, endpoint, { state: null }),
-      comment: `Put ${endpoint.label} back for ${application}`,
+      comment: `Put ${instanceName(endpoint)} back for ${application}`,
     }),
   });
 });
@@ -91,14 +92,14 @@ export const enable = reading(async (/** @type {string} */ application, /** @typ
  */
 export function weigh(application, endpoint) {
   change({
-    title: `Weight of ${endpoint.label}`,
-    text: 'An endpoint with weight 50 gets half as many requests as one with 100.',
+    title: `Weight of ${instanceName(endpoint)}`,
+    text: 'An instance with weight 50 gets half as many requests as one with 100.',
     initial: { weight: String(endpoint.weight) },
     fields: field => html`<${Field} label="Weight" type="number" min="0" max="1000" required ...${field('weight')} />`,
     action: 'Set weight',
     step: ({ weight }) => ({
       ...ofEndpoint(application, endpoint, { weight: Number(weight) }),
-      comment: `Weight ${weight} for ${endpoint.label} of ${application}`,
+      comment: `Weight ${weight} for ${instanceName(endpoint)} of ${application}`,
     }),
   });
 }
@@ -136,13 +137,13 @@ export function enableMachine(machine) {
 }
 
 const POLICIES = [
-  ['own', 'the endpoint chosen by the configured policy'],
-  ['p2c', 'the better of two endpoints (p2c)'],
-  ['round-robin', 'each endpoint in turn (round-robin)'],
-  ['least-connections', 'the endpoint with the fewest requests (least-connections)'],
+  ['own', 'the instance chosen by the configured policy'],
+  ['p2c', 'the better of two instances (p2c)'],
+  ['round-robin', 'each instance in turn (round-robin)'],
+  ['least-connections', 'the instance with the fewest requests (least-connections)'],
   ['latency', 'the quickest (latency)'],
-  ['hash', 'the same endpoint for the same client (hash)'],
-  ['sticky', 'the endpoint of the first visit, using a cookie (sticky)'],
+  ['hash', 'the same instance for the same client (hash)'],
+  ['sticky', 'the instance of the first visit, using a cookie (sticky)'],
   ['random', 'any (random)'],
 ];
 
@@ -164,24 +165,28 @@ export const balance = reading(async (/** @type {string} */ application) => {
 });
 
 const MAINTENANCE_ENDS = [
+  ['never', 'when I put it back'],
   ['30', 'in 30 minutes'],
   ['120', 'in 2 hours'],
-  ['never', 'when somebody ends it'],
 ];
 
-/** @param {string} application */
-export function startMaintenance(application) {
+/**
+ * @param {Api.Application} application
+ * @param {Partial<Question<{ message: string, minutes: string }>>} [wording]
+ */
+function takeOffline(application, wording) {
   change({
-    title: `Close ${application} for maintenance?`,
-    text: 'Clients see your message instead of the application.',
-    initial: { message: 'We will be back in a few minutes.', minutes: '30' },
+    title: `Take ${titleOf(application)} offline?`,
+    text: 'The application keeps running and keeps its settings. Visitors see a maintenance page with your message.',
+    initial: { message: 'We will be back soon.', minutes: 'never' },
     fields: field => html`
       <${Field} label="Message" required ...${field('message')} />
-      <${Select} label="Ends" options=${MAINTENANCE_ENDS} ...${field('minutes')} />`,
-    action: 'Start maintenance',
+      <${Select} label="Back online" options=${MAINTENANCE_ENDS} ...${field('minutes')} />`,
+    action: 'Take offline',
+    ...wording,
     step: ({ message, minutes }) => ({
-      document: `applications/${application}`,
-      comment: `Maintenance of ${application}`,
+      document: `applications/${application.name}`,
+      comment: `Take ${application.name} offline`,
       body: {
         maintenance: {
           message,
@@ -192,18 +197,66 @@ export function startMaintenance(application) {
   });
 }
 
-/** @param {string} application */
-export function endMaintenance(application) {
+/** @param {Api.Application} application */
+function putOnline(application) {
   change({
-    title: `End the maintenance of ${application}?`,
-    action: 'End maintenance',
+    title: `Put ${titleOf(application)} back online?`,
+    action: 'Put online',
     step: () => ({
-      document: `applications/${application}`,
+      document: `applications/${application.name}`,
       body: { maintenance: null },
-      comment: `End maintenance of ${application}`,
+      comment: `Put ${application.name} online`,
     }),
   });
 }
+
+/** @param {{ application: Api.Application }} props */
+export const OfflineButton = ({ application }) => html`
+  <button type="button" onClick=${() => (application.maintenance ? putOnline : takeOffline)(application)}>
+    ${application.maintenance ? 'Put online…' : 'Take offline…'}
+  </button>`;
+
+/**
+ * Returns where an application is defined, unless all its machines are away.
+ *
+ * @param {Api.Application} application
+ */
+async function presentPlaces({ name, endpoints }) {
+  const away = (await read('machines')).machines.filter(machine => machine.state === 'away');
+  if (endpoints.every(endpoint => away.some(machine => machine.name === endpoint.machine))) return [];
+  const { applications } = await read(withQuery('definitions', { application: name }));
+  return applications.flatMap(definition => definition['defined-in'].map(({ place }) => place));
+}
+
+/** Only an owner's removal also drops the definitions of absent machines. */
+export const remove = reading(
+  async (/** @type {Api.Application} */ application, /** @type {Api.Session} */ { owner }) => {
+    const { name } = application;
+    const document = `static-backends/${name}`;
+    const isOurs = (await readDocument(document)).content || (owner && (await readFile(name)));
+    const places = isOurs ? [] : await presentPlaces(application);
+    if (!isOurs && (places.length || !owner))
+      return takeOffline(application, {
+        title: `${titleOf(application)} cannot be removed here`,
+        text: `It is defined in ${list(places) || 'a file or by labels'}. Remove its labels there, or run
+          'scrimp remove ${name}' on its machine. Until then, you can take it offline.`,
+      });
+    return change({
+      title: `Remove ${titleOf(application)}?`,
+      text: 'The application itself keeps running, but visitors no longer reach it, and its definition is deleted.',
+      action: `Remove ${name}`,
+      danger: true,
+      step: () => ({
+        method: 'DELETE',
+        comment: `Remove ${name}`,
+        ...(owner ? { path: filePath(name) } : { document }),
+      }),
+      onDone: () => {
+        if (currentRoute().parts.length) location.hash = '#/';
+      },
+    });
+  },
+);
 
 /** The decisions about a version, by their names in the API: the text of the button, and what follows. */
 export const DECISIONS = {

@@ -1,26 +1,27 @@
 // The page of one application.
+
 import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
-import { TrafficCard, UsageCard } from './charts.js';
+import { DailyUsage, TrafficCard } from './charts.js';
 import { RecentEvents } from './events.js';
 import {
-  ago,
-  availability,
-  capital,
-  count,
-  date,
-  duration,
-  list,
-  moment,
-  percent,
-  plural,
-  sentence,
-} from './format.js';
-import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
+  certificateFault,
+  instanceName,
+  isHttp,
+  Protection,
+  Routes,
+  stateOf,
+  Target,
+  titleOf,
+  unitOf,
+} from './facts.js';
+import { ago, availability, capital, count, date, duration, list, moment, percent, plural } from './format.js';
+import { Message, Problems } from './overview.js';
 import { RequestList } from './requests.js';
 import {
   applicationLink,
   Card,
+  Fold,
   html,
   lines,
   Mark,
@@ -36,12 +37,13 @@ import {
 } from './ui.js';
 
 /** @import { Decision } from './actions.js' */
-/** @import { ApplicationProps, Unit } from './overview.js' */
+/** @import { ApplicationProps, Unit } from './facts.js' */
 /** @import { Column, MarkState, RouteProps } from './ui.js' */
 
 /** @typedef {{ id: string, name: string, origin: string, texts: string[] }} SettingRow */
 
-const UNIT_HEADINGS = { request: 'Requests', connection: 'Connections', flow: 'Flows' };
+const LIVE = 1000; // ms between two readings while the page shows CPU and memory
+const GIGABYTE = 2 ** 30; // as the sizes of machines are given
 
 /** @param {Api.Endpoint} endpoint */
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
@@ -72,16 +74,17 @@ function endpointState(endpoint, { protocol, problems = [] }) {
     held: ['waiting', `Held${since}: its requests wait for a restart`],
     waiting: ['paused', `Out of use${since}: another version serves`],
     leaving: ['paused', 'Its machine is shutting down'],
+    suspected: ['error', `Its machine has not answered${since}`],
     unchecked: ['waiting', 'Has not passed a health check yet'],
   };
-  return states[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
+  return states[state] ?? ['error', `Failing${since}${why ? `: it ${why}` : ''}`];
 }
 
 /**
  * @param {Api.Endpoint} endpoint
  * @param {Unit} unit
  */
-function load(endpoint, unit) {
+function activity(endpoint, unit) {
   const {
     'requests-per-second': requests,
     'errors-per-second': errors = 0,
@@ -97,6 +100,22 @@ function load(endpoint, unit) {
   );
 }
 
+/** @param {Api.Application} application */
+const hasLoad = ({ endpoints }) => endpoints.some(endpoint => endpoint.load);
+
+/**
+ * How much of a resource is in use.
+ *
+ * @param {number} share more than 1 if the requests need more than there is
+ * @param {number} size
+ * @param {string} unit
+ */
+const gauge = (share, size, unit) => html`
+  <div class="meter gauge ${share >= 0.9 ? 'warning' : ''}">
+    <span>${(share * size).toFixed(1)} of ${Number(size.toFixed(1))} ${unit}</span><span>${percent(share)}</span>
+    <i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i>
+  </div>`;
+
 /** @param {ApplicationProps} props */
 function Endpoints({ application }) {
   const { name, endpoints } = application;
@@ -109,32 +128,42 @@ function Endpoints({ application }) {
   function buttons(endpoint) {
     const [text, action] = isOut(endpoint) ? ['Put back', actions.enable] : ['Drain', actions.drain];
     const weight = html`
-      <button type="button" aria-label="Weight of ${endpoint.label}" onClick=${() => actions.weigh(name, endpoint)}>
+      <button type="button" aria-label="Weight of ${instanceName(endpoint)}"
+        onClick=${() => actions.weigh(name, endpoint)}>
         Weight…
       </button>`;
     return html`
       ${several && weight}
-      <button type="button" aria-label="${text} ${endpoint.label}" onClick=${() => action(name, endpoint)}>
+      <button type="button" aria-label="${text} ${instanceName(endpoint)}" onClick=${() => action(name, endpoint)}>
         ${text}…
       </button>`;
   }
+  const policy = html`
+    <p class="dim">Each request goes to the instance whose scarcer resource, CPU or memory, then has the most room
+      (DRF). The bars show the estimates by which this is decided.</p>`;
   const balancing = html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`;
   return html`
-    <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && balancing}>
+    <${Card} id="endpoints" title="Instances" tools=${canChange && several && balancing}>
+      ${hasLoad(application) && policy}
       <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`}
         none="It is not running on any machine." columns=${[
           [
-            'Endpoint',
+            'Instance',
             one =>
               named(
                 endpointState(one, application)[0],
-                one.label,
+                instanceName(one),
                 html`<small>${endpointState(one, application)[1]}</small>`,
               ),
           ],
-          ['Now', one => load(one, unitOf(application))],
+          hasLoad(application) && ['CPU in use', ({ load }) => load && gauge(load.cpu, load.cores, 'cores')],
+          hasLoad(application) && [
+            'Memory in use',
+            ({ load }) => load && gauge(load.memory, load['memory-bytes'] / GIGABYTE, 'GB'),
+          ],
+          ['Now', one => activity(one, unitOf(application))],
           endpoints.some(one => one.version) && ['Version', one => one.version],
-          several && total > 0 && ['Share', one => percent(rate(one) / total), 'number'],
+          several && total > 0 && !hasLoad(application) && ['Share', one => percent(rate(one) / total), 'number'],
           several && ['Weight', one => one.weight, 'number'],
           canChange && ['Actions', buttons, 'actions'],
         ]} />
@@ -175,33 +204,17 @@ function Versions({ application: { name, versions = [] } }) {
   return html`
     <${Card} id="versions" title="Versions">
       <${Table} rows=${versions} rowKey=${text} columns=${[
-        ['Version', one => lines(html`<strong>${text(one)}</strong>`, plural(one.endpoints, 'endpoint'))],
+        ['Version', one => lines(html`<strong>${text(one)}</strong>`, plural(one.endpoints, 'instance'))],
         ['State', one => `It ${one.why}${one.progress ? `; ${one.progress}` : ''}.`],
         canChange && ['Actions', buttons, 'actions'],
       ]} />
     <//>`;
 }
 
-/** @param {{ domain: string }} props */
-function Certificate({ domain }) {
-  const { site } = useContext(Shared);
-  const wildcard = domain.replace(/^[^.]+/, '*');
-  const { data } = useResource(
-    withQuery('certificates', { filter: domain.replace(/^[^.]+\./, ''), limit: 1000 }),
-    30000,
-    site.changed,
-  );
-  const found =
-    data?.certificates.find(one => one.hosts.includes(domain)) ??
-    data?.certificates.find(one => one.hosts.includes(wildcard));
-  if (!data) return null;
-  const state = !found
-    ? 'has no certificate'
-    : found['not-after']
-      ? `has a certificate valid until ${date(found['not-after'])}`
-      : 'is waiting for its certificate';
-  const link = withQuery('#/certificates', { filter: found?.name });
-  return html`<p>${domain} <a href=${link}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
+/** @param {NonNullable<Api.Application['certificate']>} certificate */
+function certificateLink({ state, name, 'not-after': end }) {
+  const text = { valid: end && `Valid until ${date(end)}`, ordering: 'Being ordered', missing: 'None' }[state];
+  return html`<a href=${withQuery('#/certificates', { filter: name })}>${text}</a>`;
 }
 
 /**
@@ -254,13 +267,13 @@ const inWords = origin =>
     .replace(/^defaults\/applications$/, 'set for all applications');
 
 /**
- * Where the application is defined, the certificates of its first domains, and each setting with its origin.
+ * Where the application is defined, where it leads, its certificate, and each setting with its origin.
  *
  * @param {ApplicationProps} props
  */
 function Settings({ application }) {
   const { site } = useContext(Shared);
-  const { name, domains = [] } = application;
+  const { name, certificate } = application;
   const places =
     useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.[
       'defined-in'
@@ -274,67 +287,89 @@ function Settings({ application }) {
     ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
   ];
   /** @param {Api.EffectiveValue[]} shown */
-  const table = shown => html`
-    <${Table} rows=${settingRows(shown, application.endpoints)} rowKey=${row => row.id} columns=${columns}
-      none="All settings have their defaults." />`;
+  const table = shown =>
+    shown.length > 0 &&
+    html`<${Table} rows=${settingRows(shown, application.endpoints)} rowKey=${row => row.id} columns=${columns} />`;
+  const yaml = html`<a class="button" href="${applicationLink(name)}/yaml">Edit YAML</a>`;
   return html`
-    <${Card} id="settings" title="Settings">
-      ${places.length > 0 && html`<p>Defined in ${list(places.map(one => inWords(one.place)))}.</p>`}
-      ${
-        site.https !== 'off' &&
-        isHttp(application) &&
-        domains
-          .filter(one => one !== '*')
-          .slice(0, 3)
-          .map(domain => html`<${Certificate} domain=${domain} />`)
-      }
-      ${table(values.filter(one => one.origin !== 'default'))}
-      <details><summary>Defaults</summary>${table(values.filter(one => one.origin === 'default'))}</details>
+    <${Card} id="settings" title="Settings" tools=${useCanChange() && yaml}>
+      <dl class="pairs">
+        <dt>Name</dt><dd>${name}</dd>
+        <dt>Leads to</dt><dd><${Target} application=${application} /></dd>
+        ${certificate && html`<dt>Certificate</dt><dd>${certificateLink(certificate)}</dd>`}
+        ${places.length > 0 && html`<dt>Defined in</dt><dd>${list(places.map(({ place }) => inWords(place)))}</dd>`}
+      </dl>
+      ${table(values.filter(({ origin }) => origin !== 'default'))}
+      <${Fold} id="defaults" title="Defaults">${table(values.filter(({ origin }) => origin === 'default'))}<//>
     <//>`;
 }
 
 /** @param {ApplicationProps} props */
+function CertificateWarning({ application: { certificate } }) {
+  const fault = certificateFault(certificate);
+  if (!certificate || !fault) return null;
+  const reason = html`
+    <${Message} of=${certificate} />
+    <div class="help"><a href="#/certificates">Show certificates</a></div>`;
+  return html`<ul class="problems"><li>${named('warning', fault, reason)}</li></ul>`;
+}
+
+/** @param {ApplicationProps} props */
 function Summary({ application }) {
-  const { name, maintenance, problems = [], redirect, 'last-request': last } = application;
+  const { session } = useContext(Shared);
+  const { name, maintenance, problems = [], 'last-request': last } = application;
   const { mark, note } = stateOf(application);
   const unit = unitOf(application);
-  const changeMaintenance = maintenance ? actions.endMaintenance : actions.startMaintenance;
+  const buttons = html`
+    <div class="buttons">
+      <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
+      <${actions.OfflineButton} application=${application} />
+      <button type="button" class="error" onClick=${() => actions.remove(application, session)}>Remove…</button>
+    </div>`;
   return html`
     <section class="card hero ${mark}" aria-label="State">
-      <div class="named">
-        <${Mark} state=${mark} />
-        <div>
-          <h1>${name}</h1>
-          <${Routes} application=${application} most=${10} />
-          ${!problems.length && note && html`<p>${note}.</p>`}
-          ${maintenance?.message && html`<p>Clients read: “${maintenance.message}”</p>`}
-          ${redirect && html`<p>Redirects to ${redirect}</p>`}
-          <div class="help">
-            <${Protection} application=${application} />
-            <span class="dim">${last ? `Last ${unit} ${ago(last)}` : `No ${unit} yet`}</span>
+      <div class="title">
+        <div class="named">
+          <${Mark} state=${mark} />
+          <div>
+            <h1>${titleOf(application)}</h1>
+            <div class="help">
+              <${Routes} application=${application} most=${10} />
+              <${Protection} application=${application} />
+              <span class="dim">${last ? `Last ${unit} ${ago(last)}` : `No ${unit} yet`}</span>
+            </div>
+            ${note && mark !== 'error' && mark !== 'warning' && html`<p>${note}.</p>`}
+            ${maintenance?.message && html`<p>Visitors read: “${maintenance.message}”</p>`}
           </div>
-          ${
-            useCanChange() &&
-            html`
-            <div class="buttons">
-              <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
-              <a class="button" href="${applicationLink(name)}/yaml">Edit YAML</a>
-              <button type="button" onClick=${() => changeMaintenance(name)}>
-                ${maintenance ? 'End maintenance…' : 'Maintenance…'}
-              </button>
-            </div>`
-          }
         </div>
+        ${useCanChange() && buttons}
       </div>
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
+      <${CertificateWarning} application=${application} />
     </section>`;
+}
+
+/** @param {ApplicationProps} props */
+function Traffic({ application }) {
+  const { name, total = {} } = application;
+  const requests = html`
+    <${Fold} id="requests" title="Last requests">
+      <${RequestList} query=${{ application: name }} most=${8} brief />
+      <a class="more" href=${withQuery('#/requests', { application: name })}>All requests</a>
+    <//>`;
+  return html`
+    <${TrafficCard} application=${name} unit=${unitOf(application)} totals=${total}
+      more=${total.availability != null && ['Uptime', availability(total.availability)]}>
+      ${isHttp(application) && application['last-request'] && requests}
+      <${Fold} id="usage" title="Transfer and uptime by day"><${DailyUsage} application=${name} /><//>
+    <//>`;
 }
 
 /** @param {RouteProps} props */
 export function ApplicationPage({ route }) {
   const [, name] = route.parts;
   const { site, span } = useContext(Shared);
-  const resource = useResource(withQuery(applicationPath(name), { span }), pace(site));
+  const resource = useResource(withQuery(applicationPath(name), { span }), data => (hasLoad(data) ? LIVE : pace(site)));
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
@@ -344,31 +379,15 @@ export function ApplicationPage({ route }) {
       <//>`;
   }
   if (!application) return html`<${Pending} of=${resource} />`;
-  const { total = {} } = application;
-  const listsRequests = isHttp(application) && application['last-request'];
-  const usage = html`<${UsageCard} application=${name} />`;
+  const instances = !application.redirect && html`<${Endpoints} application=${application} />`;
+  const needsFullWidth = application.endpoints.length > 1 || hasLoad(application);
   return html`
-    <div class="columns state">
-      <${Summary} application=${application} />
-      <${Totals} of=${total} unit=${UNIT_HEADINGS[unitOf(application)]}
-        more=${[total.availability != null && ['Uptime', availability(total.availability)]]} />
-    </div>
+    <${Summary} application=${application} />
     <${Versions} application=${application} />
-    ${!application.redirect && html`<${Endpoints} application=${application} />`}
-    <div class="columns">
-      <div>
-        <${Settings} application=${application} />
-        <${TrafficCard} application=${name} unit=${unitOf(application)} />
-        ${
-          listsRequests &&
-          html`
-          <${Card} id="requests" title="Last requests"
-            tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
-            <${RequestList} query=${{ application: name }} most=${8} brief />
-          <//>`
-        }
-        ${!listsRequests && usage}
-      </div>
-      <div>${listsRequests && usage}<${RecentEvents} application=${name} /></div>
-    </div>`;
+    ${needsFullWidth && instances}
+    <div class="columns halves">
+      <${Settings} application=${application} />
+      <div>${!needsFullWidth && instances}<${Traffic} application=${application} /></div>
+    </div>
+    <${RecentEvents} application=${name} />`;
 }

@@ -3,6 +3,7 @@ import { withQuery } from './api.js';
 import {
   availability,
   bytes,
+  capital,
   clock,
   count,
   day,
@@ -12,9 +13,23 @@ import {
   plural,
   transfer,
 } from './format.js';
-import { Card, Figures, html, Pending, pace, Shared, SPANS, Switch, useContext, useResource, useState } from './ui.js';
+import {
+  Card,
+  Figures,
+  html,
+  Pending,
+  pace,
+  Shared,
+  SPANS,
+  SpanSwitch,
+  Switch,
+  useContext,
+  useResource,
+  useState,
+} from './ui.js';
 
-/** @import { Unit } from './overview.js' */
+/** @import { Unit } from './facts.js' */
+/** @import { Figure } from './ui.js' */
 
 /**
  * @typedef {object} Bar
@@ -201,10 +216,29 @@ const MEASURE_KEYS = /** @type {MeasureKey[]} */ (Object.keys(MEASURES));
  * @typedef {object} TrafficCardProps
  * @property {string} [application] its name; without it, all traffic
  * @property {Unit} [unit] what the application counts
+ * @property {Api.Usage} totals the sums of the time span
+ * @property {Maybe<Figure>} more
+ * @property {View} [children]
  */
 
 /** @param {TrafficCardProps} props */
-export function TrafficCard({ application, unit = 'request' }) {
+export function TrafficCard({ application, unit = 'request', totals, more, children }) {
+  const { requests = 0, errors = 0 } = totals;
+  return html`
+    <${Card} id="traffic" title="Traffic" tools=${html`<${SpanSwitch} />`}>
+      <${Figures} of=${[
+        [`${capital(unit)}s`, count(requests)],
+        ['Failed', errors ? count(errors) : 'None', errors ? 'error' : ''],
+        ['Transfer', bytes(transfer(totals))],
+        more,
+      ]} />
+      <${History} application=${application} unit=${unit} />
+      ${children}
+    <//>`;
+}
+
+/** @param {{ application?: string, unit: Unit }} props */
+function History({ application, unit }) {
   const [wantsChart, setWantsChart] = useState(false);
   const { site, span } = useContext(Shared);
   const [key, setKey] = useState(/** @type {MeasureKey} */ ('requests'));
@@ -217,12 +251,11 @@ export function TrafficCard({ application, unit = 'request' }) {
   const tick = span === '30d' ? day : clock;
   /** @type {(time: number) => string} */
   const exact = span === '30d' ? time => `${day(time)}, ${clock(time)}` : span === '15m' ? exactClock : clock;
-  if (!history.data) return html`<${Card} id="traffic" title="Traffic"><${Pending} of=${history} /><//>`;
+  if (!history.data) return html`<${Pending} of=${history} />`;
   const all = intervals(history.data);
   const length = barLength(history.data);
   const active = all.filter(hasTraffic);
-  if (!active.length)
-    return html`<${Card} id="traffic" title="Traffic"><p class="dim">No ${unit}s in the last ${SPANS[span]}.</p><//>`;
+  if (!active.length) return html`<p class="dim">No ${unit}s in the last ${SPANS[span]}.</p>`;
   if (active.length < MIN_BARS && !wantsChart) {
     /** @param {Interval} one */
     const period = one =>
@@ -236,13 +269,7 @@ export function TrafficCard({ application, unit = 'request' }) {
       return html`<p>${requests} (${bytes(one.bytes ?? 0)}) ${period(one)}${failed(one.errors)}.</p>`;
     });
     const button = html`<button type="button" class="link" onClick=${() => setWantsChart(true)}>Show chart</button>`;
-    return html`
-      <${Card} id="traffic" title="Traffic" tools=${button}>
-        <div>
-          ${sums}
-          <p class="dim">No other traffic in the last ${SPANS[span]}.</p>
-        </div>
-      <//>`;
+    return html`<div>${sums}<p class="dim">No other traffic in the last ${SPANS[span]}. ${button}</p></div>`;
   }
   const bars = all.map(({ from, to, marks, errors, [key]: value }) => ({
     value,
@@ -255,14 +282,11 @@ export function TrafficCard({ application, unit = 'request' }) {
         ? ` ${marks.length} events.`
         : marks.map(mark => ` ${mark.object}: ${localTimes(mark.message)}`).join('')),
   }));
-  const tools = html`
-    <${Switch} name="Measure" value=${key} onChange=${setKey}
-      options=${MEASURE_KEYS.map(one => [one, MEASURES[one].name])} />`;
   return html`
-    <${Card} id="traffic" title="Traffic" tools=${tools}>
-      <${Chart} bars=${bars} format=${measure.format} least=${measure.least}
-        caption="Each bar is ${length}. ${measure.caption} A dot is an event." />
-    <//>`;
+    <${Switch} name="Measure" value=${key} onChange=${setKey}
+      options=${MEASURE_KEYS.map(one => [one, MEASURES[one].name])} />
+    <${Chart} bars=${bars} format=${measure.format} least=${measure.least}
+      caption="Each bar is ${length}. ${measure.caption} A dot is an event." />`;
 }
 
 /**
@@ -305,10 +329,10 @@ function availabilityText(known, errors) {
  *
  * @param {{ application: string }} props
  */
-export function UsageCard({ application }) {
+export function DailyUsage({ application }) {
   const usage = useResource(withQuery('usage', { application }), 60000);
   const days = usage.data?.days;
-  if (!days) return html`<${Card} id="usage" title="30 days"><${Pending} of=${usage} /><//>`;
+  if (!days) return html`<${Pending} of=${usage} />`;
   /** @type {(figure: keyof Api.Usage, of?: Api.Day[]) => number} */
   const sum = (figure, of = days) => of.reduce((all, one) => all + (one[figure] ?? 0), 0);
   const known = days.filter(one => one.availability != null);
@@ -318,17 +342,15 @@ export function UsageCard({ application }) {
   const uptime = days.map(one => html`<i class=${level(one)} title=${dayText(one)} />`);
   const activeDays = days.filter(one => transfer(one) > 0).length;
   return html`
-    <${Card} id="usage" title="30 days">
-      ${
-        activeDays > 0 &&
-        html`<${Figures} of=${[
-          ['Sent', bytes(sum('bytes-out'))],
-          ['Received', bytes(sum('bytes-in'))],
-          ['Sent this month', bytes(sum('bytes-out', month))],
-        ]} />`
-      }
-      ${activeDays >= MIN_BARS && chart}
-      ${known.length >= MIN_BARS && html`<div class="uptime" aria-hidden="true">${uptime}</div>`}
-      <p class="dim">${availabilityText(known, sum('errors'))}</p>
-    <//>`;
+    ${
+      activeDays > 0 &&
+      html`<${Figures} of=${[
+        ['Sent', bytes(sum('bytes-out'))],
+        ['Received', bytes(sum('bytes-in'))],
+        ['Sent this month', bytes(sum('bytes-out', month))],
+      ]} />`
+    }
+    ${activeDays >= MIN_BARS && chart}
+    ${known.length >= MIN_BARS && html`<div class="uptime" aria-hidden="true">${uptime}</div>`}
+    <p class="dim">${availabilityText(known, sum('errors'))}</p>`;
 }

@@ -1,38 +1,77 @@
 // The routes that answer 503 because their protection is gone, and the dialog that reopens one.
 import { send } from './api.js';
 import { ask } from './changes.js';
-import { Card, html, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
+import { plural } from './format.js';
+import { Card, Fold, html, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
 
 /** @param {Api.ClosedRoute} route */
-function reopen({ url, protection, effect }) {
+const verb = route => (route['holds-back'] ? 'Reopen' : 'Forget');
+
+/** @param {Api.ClosedRoute} route */
+function reopen(route) {
+  const { url, protection, effect } = route;
   ask({
-    title: `Reopen ${url}?`,
+    title: `${verb(route)} ${url}?`,
     text: `It was protected by ${protection}. ${effect}`,
-    action: 'Reopen',
+    action: verb(route),
     danger: true,
     async act() {
       await send('POST', 'reopenings', { route: url });
-      return `Reopened ${url}`;
+      return `${route['holds-back'] ? 'Reopened' : 'Forgot'} ${url}`;
     },
   });
 }
 
-export function ClosedRoutes() {
+export function useClosedRoutes() {
   const { site } = useContext(Shared);
-  const canChange = useCanChange();
-  const routes = useResource('closed-routes', 15000, `${site.changed} ${site['problem-count']}`).data?.routes ?? [];
+  return useResource('closed-routes', 15000, `${site.changed} ${site['problem-count']}`).data?.routes ?? [];
+}
+
+/** @typedef {{ routes: Api.ClosedRoute[] }} RoutesProps */
+
+/** @param {Api.ClosedRoute} route */
+const button = route => html`
+  <button type="button" aria-label="${verb(route)} ${route.url}" onClick=${() => reopen(route)}>
+    ${verb(route)}…
+  </button>`;
+
+/** @param {RoutesProps} props */
+const RouteTable = ({ routes }) => html`
+  <${Table} rows=${routes} rowKey=${route => route.url} columns=${[
+    ['Route', route => route.url],
+    ['Served for', route => route.application],
+    ['Protected by', route => route.protection],
+    useCanChange() && ['Action', button, 'actions'],
+  ]} />`;
+
+/**
+ * The closed routes that keep an application from being served.
+ *
+ * @param {RoutesProps} props
+ */
+export function BlockingRoutes({ routes }) {
   if (!routes.length) return null;
-  /** @param {Api.ClosedRoute} route */
-  const button = route => html`<button type="button" onClick=${() => reopen(route)}>Reopen…</button>`;
   return html`
     <${Card} id="closed-routes" title="Closed routes">
       <p class="dim">These answer 503, so that nothing becomes public by accident.
         Define the application again with its protection, or reopen the route.</p>
-      <${Table} rows=${routes} rowKey=${route => route.url} columns=${[
-        ['Route', route => route.url],
-        ['Served for', route => route.application],
-        ['Protected by', route => route.protection],
-        canChange && ['Action', button],
-      ]} />
+      <${RouteTable} routes=${routes} />
     <//>`;
+}
+
+/**
+ * The closed routes that no application asks for.
+ *
+ * @param {RoutesProps} props
+ */
+export function UnusedRoutes({ routes }) {
+  if (!routes.length) return null;
+  return html`
+    <section class="card slim">
+      <${Fold} id="unused-routes" title="${plural(routes.length, 'closed route')} of former applications">
+        <p class="dim">These were protected, and answer 503 so that nothing becomes public there by accident.
+          You can leave them as they are.</p>
+        <${RouteTable} routes=${routes} />
+      <//>
+    </section>`;
 }

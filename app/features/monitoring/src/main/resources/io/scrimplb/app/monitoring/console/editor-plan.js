@@ -99,9 +99,10 @@ export const needsDomain = (values, start) =>
  */
 export function missing(values, start, wantsHttps) {
   const needs = [
+    needsDomain(values, start) && !values.domains.trim()
+      ? 'a domain'
+      : !values.name && (takesWholePort(values) || values.domains ? 'a name' : 'a domain'),
     values.place === 'container' && !values.container.trim() && 'the container',
-    !values.name && 'a name',
-    needsDomain(values, start) && !values.domains.trim() && 'a domain',
     values.place === 'redirect'
       ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' &&
@@ -134,11 +135,15 @@ function fileStep(values, start, hashOf) {
   if (!start.file)
     return step({
       application: flagOf(values),
-      settings: { container: routeOf(values).container, ...settingsOf(values, {}, hashOf) },
+      settings: {
+        container: routeOf(values).container,
+        'backend-tls': routeOf(values)['backend-tls'],
+        ...settingsOf(values, {}, hashOf),
+      },
     });
   /** @type {(fields: Values) => Record<string, unknown>} */
   const keysOf = fields => {
-    const { container, redirect, domains, paths, protocol, 'listen-port': port } = routeOf(fields);
+    const { container, redirect, domains, paths, protocol, 'listen-port': port, 'backend-tls': tls } = routeOf(fields);
     return {
       container,
       redirect,
@@ -146,6 +151,7 @@ function fileStep(values, start, hashOf) {
       paths,
       protocol,
       'listen-port': port,
+      'backend-tls': tls,
       ...(start.inFile && settingsOf(fields, start.file?.keys ?? {}, hashOf)),
     };
   };

@@ -1,9 +1,10 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
+import { ContainerNote, ContainerPicker } from './containers.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
+import { Routes } from './facts.js';
 import { whyNoInvitation } from './machines.js';
-import { Routes } from './overview.js';
-import { isDocument, speaksHttp, Terms, takesWholePort } from './settings.js';
-import { Check, Field, html, Select, Shared, useContext, useState } from './ui.js';
+import { isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
+import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Place } from './settings.js' */
@@ -30,81 +31,95 @@ function OtherPlaces() {
 }
 
 /** @param {SectionProps} props */
-export function PlacePicker({ values, field, start }) {
+function PlacePicker({ field, start }) {
   const shared = useContext(Shared);
   const { owner } = shared.session;
-  const backends = start.machines.filter(one => one.role === 'backend' && one.state !== 'away').map(one => one.name);
-  /** @type {Maybe<[place: Place, text: string, more: string]>[]} */
+  const hasBackends = start.machines.some(machine => machine.role === 'backend' && machine.state !== 'away');
+  /** @type {Maybe<[place: Place, text: string]>[]} */
   const places = [
-    owner && ['container', 'A container', 'Pick it from a list'],
-    owner && ['local', 'This machine', `A port on ${shared.site.self}`],
-    !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
-    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).join(', ')],
-    ['address', 'An address', 'Any host and port'],
-    ['redirect', 'A redirect', 'To another address'],
+    owner && ['container', 'Container'],
+    ['address', 'Address'],
+    owner && ['local', 'This machine'],
+    hasBackends && ['machine', 'Joined machine'],
+    !whyNoInvitation(shared) && ['new', 'New machine'],
+    ['redirect', 'Redirect'],
   ];
-  const choices = places.filter(Boolean).map(
-    ([place, text, more]) => html`
-      <label>
-        <input type="radio" name="place" value=${place} checked=${place === values.place}
-          onChange=${() => field('place').onChange(place)} />
-        <span><strong>${text}</strong><small>${more}</small></span>
-      </label>`,
-  );
   return html`
-    <fieldset class="places"><legend>Where do requests go?</legend>${choices}</fieldset>
+    <${Switch} ...${field('place')} options=${places.filter(Boolean)} />
     ${!owner && html`<${OtherPlaces} />`}`;
 }
 
-/** @param {SectionProps & { redirect: boolean }} props */
-function Target({ values, field, start, redirect }) {
-  const isNew = !start.document;
+/**
+ * The command for another machine has no flag for a self-signed certificate.
+ *
+ * @param {SectionProps} props
+ */
+const SelfSigned = ({ values, field }) =>
+  isRemote(values)
+    ? html`
+      <p class="dim">If its certificate is self-signed, add <code>backend-tls: {insecure: true}</code> afterwards
+        with <code>scrimp edit</code> on that machine.</p>`
+    : html`
+      <${Check} ...${field('selfSigned')}>
+        Accept a self-signed certificate <span class="dim">(the target's identity is not checked)</span>
+      <//>`;
+
+/** @param {SectionProps} props */
+function Destination(props) {
+  const { values, field, set, start } = props;
   const { place } = values;
-  const address = html`
-    <${Field} label="Address" placeholder="10.0.0.20:8080" hint="Requests are balanced across multiple addresses."
-      required=${needsTarget(start)} ...${field('target')} />`;
-  const portHint =
-    place === 'container' ? 'The port inside the container.' : 'The port that your application listens on.';
-  const port = html`<${Field} label="Port" placeholder="3000" hint=${portHint} required ...${field('target')} />`;
+  const isContainer = place === 'container';
+  const containers = useResource(isContainer ? 'containers' : null, 3000);
+  const protocol = protocolOf(values);
+  const isAddress = place === 'address' || (!isContainer && values.target.includes(':'));
+  const [label, placeholder] = isAddress ? ['Host and port', '192.168.1.20:8080'] : ['Port', '3000'];
   return html`
     <div class="row">
-      ${isNew && html`<${Field} label="Name" placeholder=${redirect ? 'www' : 'blog'} required ...${field('name')} />`}
-      ${place === 'address' && address}
-      ${!isNew && place === 'container' && html`<${Field} label="Container" required ...${field('container')} />`}
-      ${!isDocument(values) && needsTarget(start) && port}
-    </div>`;
-}
-
-/** @param {SectionProps & { redirect: boolean }} props */
-function DomainsAndPath({ values, field, start, redirect }) {
-  const domains = html`
-    <${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'} ...${field('domains')}
-      hint=${needsDomain(values, start) ? 'Separate several with commas.' : 'Leave empty to match any domain.'} />`;
-  const path = html`
-    <${Field} label="Path (optional)" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`;
-  return html`<div class="row">${!takesWholePort(values) && domains}${speaksHttp(values) && path}</div>`;
+      ${isContainer && html`<${ContainerPicker} values=${values} set=${set} listing=${containers.data} />`}
+      <${Field} label=${label} placeholder=${placeholder} required=${needsTarget(start)} ...${field('target')} />
+      <${Select} label="Protocol" options=${PROTOCOLS} disabled=${protocol !== values.protocol}
+        ...${{ ...field('protocol'), value: protocol }} />
+    </div>
+    ${isContainer && html`<${Failure} error=${containers.error} />`}
+    ${isContainer && html`<${ContainerNote} name=${values.container} listing=${containers.data} />`}
+    ${protocol === 'https' && html`<${SelfSigned} ...${props} />`}`;
 }
 
 /** @param {SectionProps} props */
-export function RouteFields({ values, field, start }) {
+const PublicPort = ({ values, field }) => html`
+  <${Field} label="Public port" type="number" min="1" max="65535" ...${field('listenPort')}
+    placeholder=${takesWholePort(values) ? '8500' : 'default'} />`;
+
+/** @param {SectionProps} props */
+export function RouteFields(props) {
+  const { values, field, start } = props;
+  const isNew = !start.document;
   const redirect = values.place === 'redirect' || Boolean(start.values.location && !start.values.target);
-  const [isUnusual] = useState(values.protocol !== 'http' || values.listenPort !== '');
+  const matchesAll = values.name && !values.domains && !needsDomain(values, start);
+  const domains = html`
+    <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
+      hint=${matchesAll && 'Without a domain, it gets the requests for any domain.'} />`;
   const location = html`
-    <${Field} label="Leads to" placeholder="https://example.com" required ...${field('location')}
+    <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
       hint="The redirect is permanent. It keeps the path and query, unless this address has a path." />`;
-  const protocol = html`
-    <details open=${isUnusual}>
-      <summary>Protocol and public port</summary>
-      <div class="row">
-        <${Select} label="The application speaks" options=${PROTOCOLS} ...${field('protocol')} />
-        <${Field} label="Public port" type="number" min="1" max="65535" ...${field('listenPort')}
-          placeholder=${takesWholePort(values) ? '8500' : 'default'} />
-      </div>
-    </details>`;
   return html`
-    <${Target} ...${{ values, field, start, redirect }} />
-    <${DomainsAndPath} ...${{ values, field, start, redirect }} />
-    ${redirect ? location : protocol}`;
+    <div class="row">
+      ${takesWholePort(values) ? html`<${PublicPort} ...${props} />` : domains}
+      ${isNew && html`<${Field} label="Name" placeholder=${values.name || 'automatic'} ...${field('name')} />`}
+    </div>
+    <fieldset><legend>Leads to</legend>
+      ${isNew && html`<${PlacePicker} ...${props} />`}
+      ${redirect ? location : html`<${Destination} ...${props} />`}
+    </fieldset>`;
+}
+
+/** @param {SectionProps} props */
+export function PathAndPort(props) {
+  const { values, field } = props;
+  if (values.place === 'elsewhere' || takesWholePort(values)) return null;
+  const path = html`
+    <${Field} label="Path" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`;
+  return html`<div class="row">${speaksHttp(values) && path}<${PublicPort} ...${props} /></div>`;
 }
 
 /**
@@ -121,12 +136,16 @@ export const FixedRoute = ({ application }) => html`
 
 /** @param {SectionProps} props */
 export function Https({ values, field }) {
-  const email = html`
-    <${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`;
+  const email = html`<${Field} label="Your email address" type="email" required ...${field('email')} />`;
   return html`
     <fieldset><legend>HTTPS</legend>
-      <${Check} ...${field('https')}>Get certificates automatically, for all applications<//>
-      <small>For a wildcard certificate, leave this off and continue on the Certificates page.</small>
-      ${values.https && email}
+      <div class="row">
+        <${Check} ...${field('https')}>
+          Get certificates automatically, for all applications
+          <small>For a wildcard, leave this off and use the Certificates page.</small>
+        <//>
+        ${values.https && email}
+      </div>
+      ${values.https && html`<small><${Terms} /></small>`}
     </fieldset>`;
 }

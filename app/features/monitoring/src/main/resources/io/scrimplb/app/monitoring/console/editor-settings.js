@@ -1,12 +1,17 @@
 // The fields of the editor for the everyday settings: who may use an application, its headers and its health check.
+import { read, withQuery } from './api.js';
+import { ask } from './changes.js';
+import { PROTECTION, titleOf } from './facts.js';
 import { list } from './format.js';
-import { speaksHttp } from './settings.js';
-import { Check, Field, html, Switch } from './ui.js';
+import { ACCESS_KEYS, settingFields, speaksHttp } from './settings.js';
+import { Check, Field, html, notifyFailure, Select, Shared, Switch, useContext } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Start } from './editor-plan.js' */
 /** @import { Header, User } from './settings.js' */
 /** @import { Bind, Binding } from './ui.js' */
+
+const MOST_ROWS = 100; // in one answer of /overview
 
 /**
  * @template Row
@@ -58,11 +63,7 @@ function Login({ values, field }) {
       <${Field} label="Email addresses (optional)" placeholder="anna@example.com, @example.org" ...${field('emails')} />
       <${Field} label="Groups (optional)" placeholder="staff" ...${field('groups')} />
     </div>`;
-  return html`
-    <${Switch} ...${field('login')}
-      options=${[['none', 'No login'], ['password', 'Password'], ['service', 'Single sign-on']]} />
-    ${values.login === 'password' && users}
-    ${values.login === 'service' && service}`;
+  return { none: null, password: users, service }[values.login];
 }
 
 /**
@@ -81,8 +82,47 @@ function inheritedProtection({ values, application, access, document }) {
   return (application?.protection ?? []).filter(kind => !own.includes(kind));
 }
 
+/** Returns the applications that have users or networks. */
+async function protectedApplications() {
+  const all = [];
+  for (let offset = 0, matched = 1; offset < matched; offset += MOST_ROWS) {
+    const page = await read(withQuery('overview', { offset, limit: MOST_ROWS }));
+    all.push(...page.applications);
+    matched = page.matched;
+  }
+  return all.filter(({ protection = [] }) => ACCESS_KEYS.some(key => protection.includes(key)));
+}
+
+/**
+ * Asks for another application, and fills the fields with its users and networks. What it lacks stays as it is.
+ *
+ * @param {Pick<SectionProps, 'values' | 'set'>} form
+ */
+async function copyAccess({ values, set }) {
+  const sources = (await protectedApplications()).filter(({ name }) => name !== values.name);
+  if (!sources.length) throw new Error('No other application has users or networks yet.');
+  const options = sources.map(application => [application.name, titleOf(application)]);
+  ask({
+    title: 'Copy users and networks',
+    text: 'The users keep their passwords. Later changes to one application do not affect the other.',
+    initial: { source: sources[0].name },
+    fields: field => html`<${Select} label="From" options=${options} ...${field('source')} />`,
+    action: 'Copy',
+    async act({ source }) {
+      const keys = (await read(`effective-config/${encodeURIComponent(source)}/access`))['in-force'];
+      const { login, users, service, emails, groups, allow } = settingFields(keys);
+      const hasLogin = login !== 'none' && speaksHttp(values);
+      if (!hasLogin && !allow) throw new Error(`The protection of ${source} does not fit the fields of this form.`);
+      set({ ...(hasLogin && { login, users, service, emails, groups }), ...(allow && { allow }) });
+      const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
+      const others = sources.find(({ name }) => name === source)?.protection?.filter(kind => !copied.includes(kind));
+      return others?.length ? `Not copied: ${list(others.map(kind => PROTECTION[kind].toLowerCase()))}` : null;
+    },
+  });
+}
+
 /** @param {SectionProps} props */
-export function Access({ values, field, start }) {
+export function Access({ values, field, set, start }) {
   const inherited = inheritedProtection(start);
   // The keys that the application's own definition sets, if the form does not write to that definition.
   const defined = Object.keys(start.access?.defined ?? {});
@@ -90,13 +130,26 @@ export function Access({ values, field, start }) {
   const definedNote = html`
     <p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later
       changes to it there have no effect.</p>`;
+  const logins = html`
+    <div class="field"><span>Login</span>
+      <${Switch} ...${field('login')}
+        options=${[['none', 'None'], ['password', 'Password'], ['service', 'Single sign-on']]} />
+    </div>`;
+  const copy = html`
+    <button type="button" class="link corner" onClick=${() => copyAccess({ values, set }).catch(notifyFailure)}>
+      Copy from another application…
+    </button>`;
   return html`
-    <fieldset><legend>Who may use it?</legend>
+    <fieldset><legend>Protection</legend>
+      ${useContext(Shared).site.totals.applications > (start.document ? 1 : 0) && copy}
       ${inherited.length > 0 && inheritedNote}
       ${defined.length > 0 && definedNote}
+      <div class="row">
+        ${speaksHttp(values) && logins}
+        <${Field} label="Only from these networks (optional)" placeholder="such as 192.168.1.0/24"
+          ...${field('allow')} />
+      </div>
       ${speaksHttp(values) && html`<${Login} values=${values} field=${field} />`}
-      <${Field} label="Only from these networks (optional)" placeholder="203.0.113.0/24, private"
-        ...${field('allow')} />
     </fieldset>`;
 }
 
@@ -107,7 +160,7 @@ const headerFields = field => html`
 
 /** @param {SectionProps} props */
 export const ResponseHeaders = ({ field }) => html`
-  <fieldset><legend>Headers of responses</legend>
+  <fieldset><legend>Response headers</legend>
     <${Rows} ...${field('headers')} name="header" blank=${{ name: '', value: '' }} fields=${headerFields} />
   </fieldset>`;
 

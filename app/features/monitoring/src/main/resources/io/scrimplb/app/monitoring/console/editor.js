@@ -1,16 +1,25 @@
-// The form that adds or changes an application, with the same as YAML beside it.
-import { ApiError, filePath, send } from './api.js';
-import { change, save } from './changes.js';
-import { ContainerPicker } from './containers.js';
+// The form that adds or changes an application, with the less common settings folded away.
+import { ApiError, send } from './api.js';
+import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
-import { FixedRoute, Https, PlacePicker, RouteFields } from './editor-route.js';
+import { FixedRoute, Https, PathAndPort, RouteFields } from './editor-route.js';
 import { Access, Health, ResponseHeaders } from './editor-settings.js';
 import { quoted, words, yaml } from './format.js';
-import { flagOf, hasChecks, isDocument, isFile, routeOf, settingsOf, speaksHttp } from './settings.js';
+import {
+  flagOf,
+  hasChecks,
+  isDocument,
+  isFile,
+  isRemote,
+  routeOf,
+  settingsOf,
+  speaksHttp,
+  suggestedName,
+  takesWholePort,
+} from './settings.js';
 import {
   applicationLink,
-  Card,
   Copyable,
   Failure,
   html,
@@ -30,7 +39,15 @@ import {
 /** @import { Values } from './settings.js' */
 /** @import { Bind, RouteProps } from './ui.js' */
 
-/** @typedef {{ values: Values, field: Bind<Values>, start: Start }} SectionProps what each part of the form gets */
+/**
+ * What each part of the form gets.
+ *
+ * @typedef {object} SectionProps
+ * @property {Values} values
+ * @property {Bind<Values>} field
+ * @property {(changes: Partial<Values>) => void} set changes several fields
+ * @property {Start} start
+ */
 
 const TYPING = 350; // ms without a key before a password is hashed
 
@@ -44,25 +61,20 @@ const isPublic = domain =>
   !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
 
 /**
- * Only an owner's removal also drops the definitions of absent machines.
+ * Asks before a protocol that has no logins is saved.
  *
  * @param {Values} values
- * @param {Api.Session} session
+ * @param {() => Promise<void>} act saves the form
  */
-function remove({ name, place }, { owner }) {
-  change({
-    title: `Remove ${name}?`,
-    text: `The application itself keeps running; only its route${isFile({ place }) ? ' and its file go' : ' goes'}.`,
-    action: `Remove ${name}`,
+function confirmLossOfLogin({ name, login, protocol, allow }, act) {
+  const what = login === 'password' ? 'password' : 'login';
+  ask({
+    title: `Delete the ${what} of ${name}?`,
+    text: `Only HTTP can ask for a ${what}. With ${protocol.toUpperCase()},
+      everybody ${allow.trim() ? `in ${allow}` : 'who reaches the port'} can connect without it.`,
+    action: `Delete the ${what} and save`,
     danger: true,
-    step: () => ({
-      method: 'DELETE',
-      comment: `Remove ${name}`,
-      ...(owner ? { path: filePath(name) } : { document: `static-backends/${name}` }),
-    }),
-    onDone: () => {
-      location.hash = '#/';
-    },
+    act,
   });
 }
 
@@ -95,36 +107,42 @@ function EquivalentYaml({ values, start, hashes }) {
     ...settingsOf(values, before, password => hashes.get(password) ?? '…'),
   }).join('\n');
   const purpose = isDocument(values)
-    ? 'For an entry of static-backends.'
+    ? 'It is saved in the configuration that all load balancers share.'
     : isFile(values) && start.file
       ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.`
-      : 'For a file in apps.d on its machine.';
+      : 'For an application file on its machine.';
   return html`
-    <${Card} title="Equivalent YAML">
+    <fieldset><legend>Equivalent YAML</legend>
       <p class="dim">${purpose}</p>
       <${Copyable} id="yaml" label="the YAML" text=${text || '# Fill in the form.'} />
-    <//>`;
+    </fieldset>`;
 }
 
 /** @param {{ start: Start, onPrepared: (application: Prepared) => void }} props */
 function Form({ start, onPrepared }) {
-  const { site, session } = useContext(Shared);
+  const { site } = useContext(Shared);
   const isNew = !start.document;
-  const [values, field, set] = useFields(start.values);
+  const [typed, field, set] = useFields(start.values);
+  const values = { ...typed, name: typed.name || suggestedName(typed) };
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
   const [busy, setBusy] = useState(false);
   const hashes = useHashes(values, setFailure);
   const { name, place } = values;
-  const remote = place === 'new' || place === 'machine';
+  const remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic);
   const wantsHttps = offersHttps && values.https;
   const lack = missing(values, start, wantsHttps);
   const ready = !lack && !busy;
 
   /** @param {Event} event */
-  async function submit(event) {
+  function submit(event) {
     event.preventDefault();
     if (!ready) return;
+    if (values.login !== 'none' && !speaksHttp(values)) confirmLossOfLogin(values, store);
+    else store();
+  }
+
+  async function store() {
     setBusy(true);
     try {
       const steps = await plan(values, start, wantsHttps, hashes);
@@ -141,32 +159,34 @@ function Form({ start, onPrepared }) {
     }
   }
 
-  const section = { values, field, start };
+  const section = { values, field, set, start };
   const route =
     place === 'elsewhere' && start.application
       ? html`<${FixedRoute} application=${start.application} />`
       : html`<${RouteFields} ...${section} />`;
   const action = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
-  const removal = html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`;
+  const { path, listenPort, headers, check } = start.values;
+  const hasMore = Boolean(path || headers.length || check || (listenPort && !takesWholePort(start.values)));
   return html`
-    <form class="columns editor" onSubmit=${submit}>
-      <div class="card">
-        ${isNew && html`<${PlacePicker} ...${section} />`}
-        ${isNew && place === 'container' && html`<${ContainerPicker} values=${values} set=${set} />`}
-        ${route}
-        ${offersHttps && html`<${Https} ...${section} />`}
-        <${Access} ...${section} />
-        ${speaksHttp(values) && html`<${ResponseHeaders} ...${section} />`}
-        ${hasChecks(values) && html`<${Health} ...${section} />`}
-        ${lack && html`<p class="dim">${lack}</p>`}
-        <${Failure} error=${failure} />
-        <div class="buttons">
-          <button class="main" disabled=${!ready}>${busy ? 'Saving…' : action}</button>
-          <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
-          ${!isNew && place !== 'elsewhere' && removal}
+    <form class="card" onSubmit=${submit}>
+      ${route}
+      <${Access} ...${section} />
+      ${offersHttps && html`<${Https} ...${section} />`}
+      <details id="more" class="fold" open=${hasMore}>
+        <summary>More settings</summary>
+        <div>
+          <${PathAndPort} ...${section} />
+          ${speaksHttp(values) && html`<${ResponseHeaders} ...${section} />`}
+          ${hasChecks(values) && html`<${Health} ...${section} />`}
+          <${EquivalentYaml} values=${values} start=${start} hashes=${hashes} />
         </div>
+      </details>
+      <${Failure} error=${failure} />
+      <div class="buttons">
+        <button class="main" disabled=${!ready}>${busy ? 'Saving…' : action}</button>
+        <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
+        ${lack && html`<p class="dim">${lack}</p>`}
       </div>
-      <div class="aside"><${EquivalentYaml} values=${values} start=${start} hashes=${hashes} /></div>
     </form>`;
 }
 
@@ -190,5 +210,6 @@ export function EditorPage({ route }) {
     if (prepared) return html`<${Command} ...${prepared} machines=${start.machines} />`;
     return html`<${Form} start=${start} onPrepared=${setPrepared} />`;
   }
-  return html`<${Page} title=${name ? `Edit ${name}` : 'Add an application'}>${content()}<//>`;
+  return html`
+    <div class="editor"><${Page} title=${name ? `Edit ${name}` : 'Add an application'}>${content()}<//></div>`;
 }

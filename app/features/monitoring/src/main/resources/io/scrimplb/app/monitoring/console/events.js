@@ -117,8 +117,8 @@ export function summary(events) {
 const PREDICATES = {
   'application-appeared': 'have appeared',
   'application-gone': 'are gone',
-  'application-lost': 'have no usable endpoint left',
-  'application-recovered': 'have an endpoint again',
+  'application-lost': 'have no usable instance left',
+  'application-recovered': 'have an instance again',
   'certificate-renewed': 'were renewed',
   'member-suspected': 'do not answer',
   'member-recovered': 'answer again',

@@ -1,13 +1,13 @@
 // The frame of the console: who is logged in, the navigation, and which page the address names.
-
 import { forgetToken, keepToken, read, send, withQuery } from './api.js';
 import { ApplicationPage } from './application.js';
+import { PAGE_SIZE } from './applications.js';
 import { EditorPage } from './editor.js';
 import { EventsPage } from './events.js';
 import { moment } from './format.js';
 import { BansPage, CertificatesPage, TokensPage } from './lists.js';
 import { MachinesPage } from './machines.js';
-import { headline, OverviewPage, PAGE_SIZE, ProblemsPage } from './overview.js';
+import { headline, OverviewPage, ProblemsPage } from './overview.js';
 import { RequestsPage } from './requests.js';
 import { SourcePage } from './source.js';
 import {
@@ -41,7 +41,7 @@ import {
 
 /** @type {Destination[]} */
 const NAVIGATION = [
-  ['', 'Overview', OverviewPage],
+  ['', 'Applications', OverviewPage],
   ['machines', 'Machines', MachinesPage],
   ['requests', 'Requests', RequestsPage],
   ['events', 'Events', EventsPage],
@@ -50,7 +50,7 @@ const NAVIGATION = [
   ['bans', 'Bans', BansPage],
 ];
 
-const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#/">Go to the overview</a></p><//>`;
+const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#/">Go to the applications</a></p><//>`;
 
 /**
  * The entry of the navigation to which an address belongs, its title, and its page.

@@ -70,7 +70,7 @@ function steps({ url, listener, certificate, filters, route, application, result
     route && ['Route', `${route.host}${route.path} \u2192 ${route.application}`],
     ...filters.map(filter => pair('Filter', `${filter.name}: ${filter.effect}`)),
     [
-      'Endpoint',
+      'Instance',
       endpoints
         .filter(one => one.candidate)
         .map(one => `${one.target} (${percent(one.share ?? 0)})`)

@@ -23,6 +23,8 @@ export const BLANK = {
   target: '',
   protocol: 'http',
   listenPort: '',
+  selfSigned: false,
+  backendTls: /** @type {Api.Keys['backend-tls']} */ ({}),
   location: '',
   container: '',
   login: /** @type {'none' | 'password' | 'service'} */ ('none'),
@@ -43,10 +45,31 @@ export const BLANK = {
 export const isFile = ({ place }) => place === 'local' || place === 'container';
 
 /** @param {Values} values */
+export const isRemote = ({ place }) => place === 'new' || place === 'machine';
+
+/** @param {Values} values */
 export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
 
 /** @param {Values} values */
 export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);
+
+/**
+ * The protocol of the application, which a URL as its target may also give.
+ *
+ * @param {Values} values
+ */
+export const protocolOf = ({ protocol, target }) =>
+  protocol === 'http' && /^\s*https:/i.test(target) ? 'https' : protocol;
+
+/**
+ * The name of a new application unless the user types one. Compose appends a number to the names of its containers.
+ *
+ * @param {Values} values
+ */
+export function suggestedName(values) {
+  const label = domainsOf(values)[0]?.match(/[a-z\d][\w-]*/i)?.[0];
+  return (label ?? (values.place === 'container' ? values.container.replace(/[-_]\d+$/, '') : '')).slice(0, 64);
+}
 
 /** @param {Values} values */
 export const takesWholePort = ({ place, protocol }) => place !== 'redirect' && ['tcp', 'udp'].includes(protocol);
@@ -113,6 +136,8 @@ function routeFields(keys) {
     protocol: keys.protocol ?? 'http',
     listenPort: String(keys['listen-port'] ?? ''),
     location: keys.redirect ?? '',
+    selfSigned: String(keys['backend-tls']?.insecure) === 'true',
+    backendTls: keys['backend-tls'],
   };
 }
 
@@ -165,10 +190,8 @@ export function flagOf(values) {
   const routes = (domains.length || !paths.length ? domains : ['']).flatMap(domain =>
     (paths.length ? paths : ['']).map(path => domain + path),
   );
-  return [
-    `${name}=${values.target.trim()}${protocol === 'http' ? '' : `/${protocol}`}${listenPort && `@${listenPort}`}`,
-    ...routes,
-  ].join(',');
+  const suffix = protocol === 'http' || values.target.includes(`${protocol}://`) ? '' : `/${protocol}`;
+  return [`${name}=${values.target.trim()}${suffix}${listenPort && `@${listenPort}`}`, ...routes].join(',');
 }
 
 /** @param {Values} values */
@@ -207,7 +230,7 @@ export function settingsOf(values, before, hashOf) {
   };
 }
 
-const ACCESS_KEYS = /** @type {const} */ (['password', 'login', 'allow']);
+export const ACCESS_KEYS = /** @type {const} */ (['password', 'login', 'allow']);
 
 /**
  * The access keys for the document applications/NAME. A changed key replaces that of the application's definition.
@@ -235,6 +258,13 @@ export function accessOverride(wanted, before, access) {
     }
   }
   return { ...keys, replace: orNothing([...replaced]) };
+}
+
+/** @param {Values} values */
+function backendTlsOf(values) {
+  const keys = { ...values.backendTls, insecure: values.selfSigned || undefined };
+  const applies = protocolOf(values) === 'https' && values.place !== 'redirect';
+  return applies && Object.values(keys).some(Boolean) ? keys : undefined;
 }
 
 /**
@@ -267,5 +297,6 @@ export function routeOf(values) {
     ...(values.location.trim() && (place === 'redirect' || !target) && { redirect: values.location.trim() }),
     protocol: protocol === 'http' || place === 'redirect' ? undefined : protocol,
     'listen-port': listenPort ? Number(listenPort) : undefined,
+    'backend-tls': backendTlsOf(values),
   };
 }

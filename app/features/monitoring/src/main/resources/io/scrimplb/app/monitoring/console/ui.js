@@ -189,6 +189,72 @@ export function Mark({ state }) {
     </svg>`;
 }
 
+const ICONS = {
+  lock: 'M5 9h10v8H5zM7 9V6.5a3 3 0 0 1 6 0V9',
+  open: 'M11 4h5v5M16 4l-7 7M8 5H4v11h11v-4',
+  dots: 'M10 4v.1M10 10v.1M10 16v.1',
+};
+
+/** @param {{ name: keyof typeof ICONS }} props */
+export const Icon = ({ name }) =>
+  html`<svg class="icon ${name}" viewBox="0 0 20 20" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
+
+/**
+ * A button that unfolds links and buttons. Tab or the arrow keys move between them, and Escape folds them again.
+ *
+ * @param {{ label: string, children: View }} props
+ */
+export function Menu({ label, children }) {
+  const [open, setOpen] = useState(false);
+  const root = useRef(/** @type {HTMLElement | null} */ (null));
+  const controls = () => /** @type {HTMLElement[]} */ ([...(root.current?.querySelectorAll('a, button') ?? [])]);
+  /** @param {Event} event */
+  function closeIfOutside({ target }) {
+    if (!(target instanceof Node && root.current?.contains(target))) setOpen(false);
+  }
+  // A dialog gives the focus back to the element that had it, which therefore has to stay.
+  function close() {
+    controls()[0].focus();
+    setOpen(false);
+  }
+  /** @param {KeyboardEvent} event */
+  function move(event) {
+    if (event.key === 'Escape') close();
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (!step || !open) return;
+    event.preventDefault();
+    const all = controls();
+    all.at((all.findIndex(control => control.matches(':focus')) + step) % all.length)?.focus();
+  }
+  useEvent('pointerdown', closeIfOutside);
+  useEvent('keyup', closeIfOutside);
+  useEffect(() => {
+    root.current?.querySelector('div')?.scrollIntoView({ block: 'nearest' });
+  }, [open]);
+  return html`
+    <div class="menu" ref=${root} onKeyDown=${move}>
+      <button type="button" aria-label=${label} aria-expanded=${open} onClick=${() => setOpen(!open)}>
+        <${Icon} name="dots" />
+      </button>
+      ${open && html`<div onClick=${close}>${children}</div>`}
+    </div>`;
+}
+
+/**
+ * A folded part of a card. Its content is made, and reads its data, only while it is unfolded.
+ *
+ * @param {{ id: string, title: string, children: View }} props
+ */
+export function Fold({ id, title, children }) {
+  const [open, setOpen] = useState(false);
+  /** @param {{ target: HTMLDetailsElement }} event */
+  const toggle = event => setOpen(event.target.open);
+  return html`
+    <details id=${id} class="fold" onToggle=${toggle}>
+      <summary>${title}</summary>${open && html`<div>${children}</div>`}
+    </details>`;
+}
+
 /**
  * @typedef {object} CardProps
  * @property {string} [id]
@@ -245,6 +311,7 @@ export const Pending = ({ of }) =>
  * @property {Maybe<Column<Row>>[]} columns
  * @property {Row[]} rows
  * @property {(row: Row) => string} rowKey
+ * @property {(row: Row) => View} [note] a line across all columns, below its row
  * @property {string} [none] is shown in place of a table without rows
  */
 
@@ -254,17 +321,25 @@ export const Pending = ({ of }) =>
  * @template Row
  * @param {TableProps<Row>} props
  */
-export function Table({ kind = '', columns, rows, rowKey, none }) {
+export function Table({ kind = '', columns, rows, rowKey, note, none }) {
   if (!rows.length) return html`<p class="none">${none}</p>`;
   const shown = columns.filter(Boolean);
   const headings = shown.map(([heading, , style]) => html`<th scope="col" class=${style}><span>${heading}</span></th>`);
   /** @param {Row} row */
   const cells = row =>
     shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`);
+  /** @param {Row} row */
+  function showRow(row) {
+    const text = note?.(row);
+    return [
+      html`<tr key=${rowKey(row)}>${cells(row)}</tr>`,
+      text && html`<tr key="${rowKey(row)} note" class="note"><td colspan=${shown.length}>${text}</td></tr>`,
+    ];
+  }
   return html`
     <table class=${kind}>
       <thead><tr>${headings}</tr></thead>
-      <tbody>${rows.map(row => html`<tr key=${rowKey(row)}>${cells(row)}</tr>`)}</tbody>
+      <tbody>${rows.flatMap(showRow)}</tbody>
     </table>`;
 }
 
@@ -379,7 +454,7 @@ export const Field = ({ label, hint, onChange, ...input }) => html`
     ${hint && html`<small>${hint}</small>`}
   </label>`;
 
-/** @param {Binding<string> & { label: string, options: string[][] }} props */
+/** @param {Binding<string> & { label: string, options: string[][], disabled?: boolean }} props */
 export const Select = ({ label, options, onChange, ...select }) => html`
   <label class="field"><span>${label}</span>
     <select ...${select} onChange=${event => onChange(event.target.value)}>

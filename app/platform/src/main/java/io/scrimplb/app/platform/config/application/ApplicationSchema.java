@@ -1,5 +1,8 @@
 package io.scrimplb.app.platform.config.application;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
@@ -300,6 +303,33 @@ public final class ApplicationSchema {
                     .put(HSTS_SUBDOMAINS.name(), hsts.includeSubdomains());
         }
         return json.removeIf(value -> value.isNull() || (value.isArray() && value.isEmpty()));
+    }
+
+    /**
+     * Lists the options that a definition sets and that have no layers of defaults and overrides, such as {@code
+     * backend-tls}. Its routes and its target are not included.
+     */
+    public static List<EffectiveValue> optionValues(Application application, ValueOrigin origin) {
+        ObjectNode json = toJson(application);
+        if (json.get(BACKEND_TLS.name()) instanceof ObjectNode tls && tls.hasNonNull(CA.name())) {
+            // Only the machine of the definition knows the name of the file.
+            tls.put(CA.name(), "(a CA file)");
+        }
+        List<EffectiveValue> values = new ArrayList<>();
+        for (Key<?> key : List.of(PROTOCOL, BACKEND_TLS, PROXY_PROTOCOL, HSTS, RolloutSchema.COMPATIBLE_WITH)) {
+            addValues(key.name(), json.path(key.name()), origin, values);
+        }
+        return values;
+    }
+
+    private static void addValues(String path, JsonNode value, ValueOrigin origin, List<EffectiveValue> values) {
+        if (value.isObject()) {
+            value.forEachEntry((key, part) -> addValues(path + "." + key, part, origin, values));
+        } else if (value.isArray()) {
+            values.add(new EffectiveValue(path, value.valueStream().map(JsonNode::asText).toList().toString(), origin));
+        } else if (value.isTextual() || value.booleanValue()) {
+            values.add(new EffectiveValue(path, value.asText(), origin));
+        }
     }
 
     static ApplicationOptions options(Values values) {

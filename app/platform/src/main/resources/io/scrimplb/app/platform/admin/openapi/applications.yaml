@@ -464,6 +464,15 @@ components:
             state: {enum: [fit, disabled, draining, leaving, unhealthy, ejected, suspected, unchecked, waiting, held, sleeping], description: "`fit`: gets requests. `disabled`, `draining`: set by an operator. `leaving`: its backend is shutting down. `suspected`: its backend is not responding. `unhealthy`: failed health checks. `ejected`: failed requests. `unchecked`: has not passed its first check. `held`: a deploy is restarting it. `sleeping`: stopped until the next request. `waiting`: its version is on hold"}
             since: {$ref: "#/components/schemas/Time"}
             why: {type: string}
+            load:
+              type: object
+              description: Only with the policy `drf`. The size of the server, and the highest estimate of its use by any load balancer
+              required: [cpu, cores, memory, memory-bytes]
+              properties:
+                cpu: {type: number, description: Share of the cores. More than 1 if the requests need more than there is}
+                cores: {type: number}
+                memory: {type: number, description: Share of the memory}
+                memory-bytes: {type: integer}
             load-balancers: {$ref: "#/components/schemas/Names", description: "The load balancers that report this state, if they do not all agree"}
     LoadBalancer:
       allOf:

@@ -12,13 +12,15 @@ paths:
                 required: [watched, containers]
                 properties:
                   watched: {type: boolean, description: Whether Docker support is on}
+                  network: {type: string, description: The network that containers have to join. Only if Scrimp LB runs in a container}
                   containers:
                     type: array
                     items:
                       type: object
-                      required: [name, ports, applications]
+                      required: [name, ports, applications, reachable]
                       properties:
                         name: {type: string}
                         ports: {type: array, items: {type: integer}, description: The exposed TCP ports}
                         applications: {type: array, items: {type: string}, description: The applications that lead to the container}
+                        reachable: {type: boolean, description: Whether there is a network route to the container or to a port that it publishes}
         default: {$ref: "#/components/responses/Error"}

@@ -119,7 +119,7 @@ paths:
                       matched: {type: integer, description: Number of applications that match the filter}
                       applications:
                         type: array
-                        description: Applications with errors come first, then those with warnings, then the rest by name
+                        description: Applications with errors come first, then those with warnings, then the rest by domain
                         items: {$ref: "#/components/schemas/ApplicationRow"}
         default: {$ref: "#/components/responses/Error"}
 components:
@@ -155,6 +155,19 @@ components:
             url-count: {type: integer}
             ports: {type: array, items: {type: string}, description: "Such as 5432/tcp or 51820/udp, if there is no link"}
             machines: {$ref: "#/components/schemas/Names"}
+            addresses: {$ref: "#/components/schemas/Names", description: The addresses of a shared definition as they were written}
+            certificate:
+              type: object
+              description: The certificate of the domain that is worst off. Absent if no domain needs one
+              required: [domain, state]
+              properties:
+                domain: {type: string}
+                state: {enum: [valid, ordering, missing], description: An expired certificate counts as missing}
+                name: {type: string, description: Its name in the list of certificates}
+                source: {type: string}
+                not-after: {$ref: "#/components/schemas/Time"}
+                message: {type: string, description: What is wrong with it}
+                hint: {type: string}
             redirect: {type: string, description: Where it redirects all requests}
             protection: {$ref: "#/components/schemas/Protection", description: Protective filters that apply to the application's domains}
             partly: {$ref: "#/components/schemas/Protection", description: "The protective filters that exempt some paths, domains or clients"}
