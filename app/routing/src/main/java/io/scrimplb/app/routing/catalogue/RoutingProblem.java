@@ -100,7 +100,7 @@ public enum RoutingProblem implements ProblemCode {
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
             "Check the application's certificate and its 'backend-tls' setting. To accept a self-signed certificate,"
-                    + " tick that box under Edit in the console, write 'backend-tls: {insecure: true}' in its definition,"
+                    + " use the checkbox in the console's form, write 'backend-tls: {insecure: true}' in its definition,"
  + " or add the label scrimp.backend-tls.insecure=true. If the"
                     + " application does not speak HTTPS, set its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(

@@ -82,6 +82,7 @@ function Destination(props) {
     </div>
     ${isContainer && html`<${Failure} error=${containers.error} />`}
     ${isContainer && html`<${ContainerNote} name=${values.container} listing=${containers.data} />`}
+    ${isRemote(values) && html`<small>After saving, you get one command to paste on that machine.</small>`}
     ${protocol === 'https' && html`<${SelfSigned} ...${props} />`}`;
 }
 
