@@ -1,7 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.upstream.Upstream;
-import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
@@ -24,6 +22,7 @@ import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.ServerCertificate;
@@ -37,6 +36,7 @@ import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

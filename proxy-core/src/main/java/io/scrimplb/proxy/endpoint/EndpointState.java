@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.endpoint;
 
-import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -138,7 +138,11 @@ public final class EndpointState {
         if (reported == null || expected == null || !reported.isCurrent(nowNanos)) {
             return Optional.empty();
         }
-        return Optional.of(new ResourceUse(expected.cpu(reported.cpu(), reported.cores()), reported.cores(), expected.memory(reported.memory(), reported.memoryBytes()), reported.memoryBytes()));
+        return Optional.of(new ResourceUse(
+                expected.cpu(reported.cpu(), reported.cores()),
+                reported.cores(),
+                expected.memory(reported.memory(), reported.memoryBytes()),
+                reported.memoryBytes()));
     }
 
     /**

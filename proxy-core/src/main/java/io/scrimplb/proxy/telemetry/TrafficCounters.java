@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.telemetry;
 
-import java.util.Map;
 import java.util.Collection;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**

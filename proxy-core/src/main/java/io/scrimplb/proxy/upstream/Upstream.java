@@ -1,11 +1,9 @@
 package io.scrimplb.proxy.upstream;
 
-import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.telemetry.ResourceUse;
-import java.util.HashMap;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
+import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Liveness;
@@ -20,10 +18,12 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.EndpointTls;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -249,7 +249,8 @@ public record Upstream(
         Map<String, ResourceUse> uses = new HashMap<>();
         for (Endpoint endpoint : endpoints) {
             EndpointState known = endpoint.state();
-            known.resourceUse(nowNanos).ifPresent(use -> uses.put(known.counters().backend(), use));
+            known.resourceUse(nowNanos)
+                    .ifPresent(use -> uses.put(known.counters().backend(), use));
         }
         return uses;
     }

@@ -147,8 +147,7 @@ public final class Browser implements AutoCloseable {
     void tabTo(String text) {
         for (int i = 0; i < 60; i++) {
             keys(Keys.TAB);
-            Object focus =
-                    run("const e = document.activeElement; return (e.ariaLabel || e.innerText || '').trim()");
+            Object focus = run("const e = document.activeElement; return (e.ariaLabel || e.innerText || '').trim()");
             if (String.valueOf(focus).startsWith(text)) {
                 return;
             }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.console;
 
-import org.openqa.selenium.Keys;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.openqa.selenium.Keys;
 
 /** A load balancer with backends and applications, all in this process. The admin address asks for a token. */
 final class ConsoleCluster implements AutoCloseable {

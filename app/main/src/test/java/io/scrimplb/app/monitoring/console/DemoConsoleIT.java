@@ -33,7 +33,8 @@ class DemoConsoleIT {
             browser.awaitText("#endpoints", "of 8 cores");
             browser.awaitText("#endpoints", "of 2 GB");
             String before = browser.text("#endpoints .gauge");
-            Browser.until("the load changes", () -> !browser.text("#endpoints .gauge").equals(before));
+            Browser.until(
+                    "the load changes", () -> !browser.text("#endpoints .gauge").equals(before));
             assertThat(browser.barriers()).isEmpty();
             browser.picture("drf");
 

@@ -11,7 +11,6 @@ import java.util.Base64;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.openqa.selenium.Keys;
 
 /** The form shows the protection that labels set, and changes it. */
 @Tag(Part.BROWSERS)
@@ -35,7 +34,7 @@ class LabelledContainerConsoleIT {
                         "scrimp.domains=wiki.test",
                         "scrimp.allow=127.0.0.0/8",
                         "scrimp.password=anna:" + HASH));
-machine.logIn(browser);
+                machine.logIn(browser);
                 browser.awaitText("#applications", "wiki.test");
                 browser.open(machine.url() + "#/apps/wiki");
 

@@ -1,29 +1,31 @@
 package io.scrimplb.app.monitoring.console;
 
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import java.security.cert.Certificate;
-import java.security.KeyStore;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.openqa.selenium.Keys;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import java.net.InetSocketAddress;
-import java.net.InetAddress;
-import java.net.ConnectException;
-import java.nio.file.Path;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.testing.RefusingAddress;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
-import static io.scrimplb.testing.Patience.PATIENCE;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThat;
+import io.scrimplb.testing.RefusingAddress;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
 /** The everyday tasks with the list and the form, on the screen of a small laptop. The tests share one machine. */
 @Tag(Part.BROWSERS)
 class ManagingSitesIT {
@@ -53,7 +55,9 @@ class ManagingSitesIT {
         browser.size(1366, HEIGHT, false);
         engine = new ScriptedEngine(directory);
         engine.listen();
-        machine = new ConsoleCluster(directory, config -> config.withObject("/load-balancer-config/docker").put("socket", "unix:" + engine.socket()));
+        machine = new ConsoleCluster(
+                directory,
+                config -> config.withObject("/load-balancer-config/docker").put("socket", "unix:" + engine.socket()));
         machine.logIn(browser);
     }
 
@@ -96,7 +100,8 @@ class ManagingSitesIT {
 
         engine.run(ScriptedEngine.container("far", "127.0.0.1", 80));
         Browser.until("the warning is gone", () -> browser.text(".caution").isEmpty());
-        assertThat(browser.run("return document.querySelector('[name=container]').value")).isEqualTo("far");
+        assertThat(browser.run("return document.querySelector('[name=container]').value"))
+                .isEqualTo("far");
     }
 
     @Test
@@ -142,6 +147,7 @@ class ManagingSitesIT {
         browser.click("#unused-routes summary");
         browser.press("Forget http://old.test");
         browser.awaitText("dialog", "password");
+        assertThat(browser.text("body")).doesNotContain("static-backends");
         browser.press("Forget");
         awaitStatus("old", 404);
     }
@@ -202,7 +208,8 @@ class ManagingSitesIT {
             go("add");
             browser.type("[name=domains]", "nas.test");
             browser.click("[name=place][value=address]");
-            browser.type("[name=target]", "https://127.0.0.1:" + server.getAddress().getPort());
+            browser.type(
+                    "[name=target]", "https://127.0.0.1:" + server.getAddress().getPort());
             browser.click("[name=selfSigned]");
             browser.press("Add application");
             browser.awaitText("#settings", "backend-tls.insecure");
@@ -211,7 +218,10 @@ class ManagingSitesIT {
             browser.press("Edit");
             browser.click("[name=selfSigned]:checked");
             browser.press("Save");
-            await("the failure is reported").atMost(PATIENCE).until(() -> machine.request("nas", "/") != 204 && machine.send("GET", "problems", "").contains("self-signed"));
+            await("the failure is reported")
+                    .atMost(PATIENCE)
+                    .until(() -> machine.request("nas", "/") != 204
+                            && machine.send("GET", "problems", "").contains("self-signed"));
             browser.awaitText(".hero", "self-signed");
             String hint = browser.text(".hero code");
 
@@ -249,12 +259,17 @@ class ManagingSitesIT {
 
     private static void addProtected(String name) throws Exception {
         machine.add(name);
-        machine.send("PATCH", "config/static-backends/" + name, "{\"password\": \"" + USER + "\", \"allow\": \"127.0.0.0/8\"}");
+        machine.send(
+                "PATCH",
+                "config/static-backends/" + name,
+                "{\"password\": \"" + USER + "\", \"allow\": \"127.0.0.0/8\"}");
         awaitStatus(name, 401);
     }
 
     private static void awaitStatus(String name, int status) {
-        await().atMost(PATIENCE).ignoreException(ConnectException.class).untilAsserted(() -> assertThat(machine.request(name, "/")).isEqualTo(status));
+        await().atMost(PATIENCE)
+                .ignoreException(ConnectException.class)
+                .untilAsserted(() -> assertThat(machine.request(name, "/")).isEqualTo(status));
     }
 
     private static void go(String page) {

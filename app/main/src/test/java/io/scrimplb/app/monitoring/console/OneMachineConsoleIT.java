@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.openqa.selenium.Keys;
 
 /** The console of a single machine with one application file and a certificate, in a real browser. */
 class OneMachineConsoleIT {
@@ -107,7 +106,8 @@ class OneMachineConsoleIT {
         try (ConsoleCluster machine = startMachine(applications);
                 Browser browser = Browser.start()) {
             String covered = DIARY.formatted(machine.application(), httpsPort);
-            Path file = Files.writeString(applications.resolve("diary.yaml"), covered.replace("diary.test", "diary.example.org"));
+            Path file = Files.writeString(
+                    applications.resolve("diary.yaml"), covered.replace("diary.test", "diary.example.org"));
             machine.logIn(browser);
 
             browser.awaitText("#applications tr:has(.mark.warning)", "No certificate");

@@ -44,7 +44,9 @@ public interface ProblemCode {
         public List<String> parameters() {
             List<String> names = new ArrayList<>();
             String text = summary + message + hint;
-            for (int open = Problem.nextPlaceholder(text, 0); open >= 0; open = Problem.nextPlaceholder(text, open + 1)) {
+            for (int open = Problem.nextPlaceholder(text, 0);
+                    open >= 0;
+                    open = Problem.nextPlaceholder(text, open + 1)) {
                 String name = text.substring(open + 1, text.indexOf('}', open));
                 if (!name.equals(Problem.NAME) && !name.equals(Problem.MACHINE) && !names.contains(name)) {
                     names.add(name);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -11,6 +10,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -167,9 +167,11 @@ public record EffectiveConfigResources(
         SharedConfig decided = shared.get();
         var own = now.definitions().get(name);
         Application defined = own == null ? Application.named(name) : own.application();
-        ValueOrigin origin = own == null ? ValueOrigin.DEFAULT : offeredBy(own.source().handle(), name, decided);
+        ValueOrigin origin =
+                own == null ? ValueOrigin.DEFAULT : offeredBy(own.source().handle(), name, decided);
         List<EffectiveValue> values = new ArrayList<>(ApplicationSchema.optionValues(defined, origin));
-        values.addAll(loaded.get().config().loadBalancer().defaults().with(decided).values(defined, origin));
+        values.addAll(
+                loaded.get().config().loadBalancer().defaults().with(decided).values(defined, origin));
         loaded.get().addInheritedTimeouts(values);
         addMaintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {

@@ -101,7 +101,7 @@ public enum RoutingProblem implements ProblemCode {
             "The TLS handshake with {endpoint} fails.",
             "Check the application's certificate and its 'backend-tls' setting. To accept a self-signed certificate,"
                     + " use the checkbox in the console's form, write 'backend-tls: {insecure: true}' in its definition,"
- + " or add the label scrimp.backend-tls.insecure=true. If the"
+                    + " or add the label scrimp.backend-tls.insecure=true. If the"
                     + " application does not speak HTTPS, set its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(
             Subject.APPLICATION,

@@ -1,8 +1,8 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.seed.address.PrivateAddresses;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.membership.trust.P256;
+import io.scrimplb.seed.address.PrivateAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.MalformedURLException;
@@ -138,7 +138,7 @@ record AcmeOrder(
             throws OrderFailure, InterruptedException {
         if (advice.objection().isPresent()) {
             Objection objection = advice.objection().get();
-objections.overrule(new Objection(objection.explanation() + lanAdvice(), objection.isNegative()));
+            objections.overrule(new Objection(objection.explanation() + lanAdvice(), objection.isNegative()));
         }
         if (advice.objection().filter(Objection::isNegative).isPresent()) {
             // These orders are rare, so they take turns among themselves rather than with the checks between them.
@@ -157,7 +157,9 @@ objections.overrule(new Objection(objection.explanation() + lanAdvice(), objecti
             return "";
         }
         Collection<InetAddress> resolved = context.resolve(host);
-        boolean isInLan = !resolved.isEmpty() && resolved.stream().allMatch(address -> PrivateAddresses.isPrivate(address) && !address.isLoopbackAddress());
+        boolean isInLan = !resolved.isEmpty()
+                && resolved.stream()
+                        .allMatch(address -> PrivateAddresses.isPrivate(address) && !address.isLoopbackAddress());
         return isInLan ? ". The name points into a LAN, which the CA cannot reach; use a wildcard certificate" : "";
     }
 
@@ -173,11 +175,11 @@ objections.overrule(new Objection(objection.explanation() + lanAdvice(), objecti
                         record.order().equals(Optional.of(order.getLocation().toString()));
                 for (Authorization authorization : order.getAuthorizations()) {
                     try {
-new DomainValidation(context, host, type, objections).run(authorization, resumed);
-} catch (OrderFailure refusal) {
-boolean needsAdvice = advice.objection().isEmpty() && type != AcmeConfig.Challenge.DNS_01;
-throw needsAdvice ? refusal.withAdvice(lanAdvice()) : refusal;
-}
+                        new DomainValidation(context, host, type, objections).run(authorization, resumed);
+                    } catch (OrderFailure refusal) {
+                        boolean needsAdvice = advice.objection().isEmpty() && type != AcmeConfig.Challenge.DNS_01;
+                        throw needsAdvice ? refusal.withAdvice(lanAdvice()) : refusal;
+                    }
                 }
                 return finish(order);
             } catch (AcmeServerException e) {

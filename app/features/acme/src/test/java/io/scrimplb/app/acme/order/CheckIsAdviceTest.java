@@ -1,6 +1,5 @@
 package io.scrimplb.app.acme.order;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.scrimplb.app.acme.order.SimulatedOrders.FOREIGN;
 import static io.scrimplb.app.acme.order.SimulatedOrders.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Our own check and our own records may delay an order, but never prevent it. */
 class CheckIsAdviceTest {

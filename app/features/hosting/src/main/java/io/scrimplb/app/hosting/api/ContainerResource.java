@@ -1,6 +1,5 @@
 package io.scrimplb.app.hosting.api;
 
-import java.util.Set;
 import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.engine.Container;
@@ -13,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Lists the running containers of this machine, so that the console can offer them for publishing. Thread-safe. */
@@ -41,15 +41,18 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
                 .filter(Application::hasContainerAddress)
                 .collect(Collectors.groupingBy(
                         Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
-        Set<String> unreachable = watcher.map(ContainerWatcher::unreachableContainers).orElse(Set.of());
+        Set<String> unreachable =
+                watcher.map(ContainerWatcher::unreachableContainers).orElse(Set.of());
         List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
                 .filter(container -> container.state().runs())
                 .sorted(Comparator.comparing(Container::name))
                 .map(container -> new Running(
                         container.name(),
                         List.copyOf(container.exposed()),
-                        applications.getOrDefault(container.name(), List.of()), !unreachable.contains(container.name())))
+                        applications.getOrDefault(container.name(), List.of()),
+                        !unreachable.contains(container.name())))
                 .toList();
-        return Reply.jsonLine(200, new Listing(watcher.isPresent(), running, watcher.flatMap(ContainerWatcher::applicationNetwork)));
+        return Reply.jsonLine(
+                200, new Listing(watcher.isPresent(), running, watcher.flatMap(ContainerWatcher::applicationNetwork)));
     }
 }

@@ -137,8 +137,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     boolean reaches(Container container, Collection<Container> all) {
         Container.Networking networking = networking(container, all);
         return !to(container, ANY_PORT, false, all).isEmpty()
-                || networking.published().keySet().stream().anyMatch(port -> !to(container, port, false, all).isEmpty())
-                || networking.publishedUdp().keySet().stream().anyMatch(port -> !to(container, port, true, all).isEmpty());
+                || networking.published().keySet().stream()
+                        .anyMatch(port -> !to(container, port, false, all).isEmpty())
+                || networking.publishedUdp().keySet().stream()
+                        .anyMatch(port -> !to(container, port, true, all).isEmpty());
     }
 
     /**

@@ -231,7 +231,10 @@ public final class ContainerWatcher implements AutoCloseable {
     public Set<String> unreachableContainers() {
         ContainerNetworks networks = networks();
         List<Container> all = containers;
-        return all.stream().filter(container -> !networks.reaches(container, all)).map(Container::name).collect(Collectors.toSet());
+        return all.stream()
+                .filter(container -> !networks.reaches(container, all))
+                .map(Container::name)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the network that applications should join, or empty if this process is not in a container. */

@@ -70,6 +70,25 @@ final class ContainerNetworksTest {
     }
 
     @Test
+    void aContainerInAnotherNetworkIsReachedOnlyThroughAPortThatIsPublishedBeyondLoopback() {
+        backendInAContainer();
+        assertThat(isReachedFrom("172.18.0.1")).isTrue();
+        assertThat(isReachedFrom("172.19.0.9")).isFalse();
+
+        publish("127.0.0.1");
+        assertThat(isReachedFrom("172.19.0.9")).isFalse();
+
+        publish("0.0.0.0");
+        assertThat(isReachedFrom("172.19.0.9")).isTrue();
+    }
+
+    private boolean isReachedFrom(String ownAddress) {
+        var address = IpLiteral.parse(ownAddress).orElseThrow();
+        return new ContainerNetworks(Map.of(address, new AddressRange(address, 16)), false, true)
+                .reaches(Container.of(web, Set.of()), List.of(Container.of(others.get(0), Set.of())));
+    }
+
+    @Test
     void theHostTriesEachOfItsNetworksAndThenThePublishedPort() {
         web.withObject("/NetworkSettings/Networks/front").put("IPAddress", "172.19.0.2");
         web.withObject("/NetworkSettings/Networks/overlay").put("IPAddress", "10.0.1.2");

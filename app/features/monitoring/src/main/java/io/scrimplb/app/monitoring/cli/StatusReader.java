@@ -118,7 +118,8 @@ final class StatusReader {
                     version,
                     ApplicationEntry.Condition.FIT,
                     TrafficFigures.NONE,
-                    Optional.empty(), List.of());
+                    Optional.empty(),
+                    List.of());
         }
     }
 }

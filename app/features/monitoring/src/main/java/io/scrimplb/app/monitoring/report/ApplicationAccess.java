@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.model.application.Application;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
@@ -47,8 +47,8 @@ final class ApplicationAccess {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> urls,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> ports,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> machines,
-@JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> addresses,
-Optional<ApplicationCertificates.Coverage> certificate,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> addresses,
+            Optional<ApplicationCertificates.Coverage> certificate,
             @JsonUnwrapped Restrictions restrictions,
             Optional<String> redirect,
             Optional<Closed> maintenance) {}
@@ -66,9 +66,14 @@ Optional<ApplicationCertificates.Coverage> certificate,
     private final SharedConfig shared;
 
     /** @param names the names of the applications that will be described */
-    ApplicationAccess(List<ListenerStatus> listeners, ApplicationCertificates certificates, ProxySpec spec, SharedConfig shared, Set<String> names) {
+    ApplicationAccess(
+            List<ListenerStatus> listeners,
+            ApplicationCertificates certificates,
+            ProxySpec spec,
+            SharedConfig shared,
+            Set<String> names) {
         this.listeners = listeners;
-this.certificates = certificates;
+        this.certificates = certificates;
         this.shared = shared;
         for (UpstreamSpec upstream : spec.upstreams()) {
             if (names.contains(upstream.name())) {
@@ -106,7 +111,9 @@ this.certificates = certificates;
                 urls.size(),
                 urls.stream().limit(maxUrls).toList(),
                 urls.isEmpty() ? ports : List.of(),
-machines, addresses(application.name()), certificates.of(application),
+                machines,
+                addresses(application.name()),
+                certificates.of(application),
                 restrictions,
                 redirect,
                 shared.application(application.name())

@@ -1,27 +1,29 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Comparator;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import java.time.Instant;
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.routing.planner.ListenPort;
-import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.status.Status;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /** Finds the certificates with which this load balancer serves the domains of an application. Immutable. */
 final class ApplicationCertificates {
     /** From best to worst. */
@@ -79,7 +81,8 @@ final class ApplicationCertificates {
     /** Returns the domain that is worst off, or empty if the application has no domain that needs a certificate. */
     Optional<Coverage> of(ApplicationStatus application) {
         return application.routes().stream()
-                .filter(route -> route.kind() == Route.Kind.HTTP && httpsPorts.contains(ListenPort.of(route).toString()))
+                .filter(route -> route.kind() == Route.Kind.HTTP
+                        && httpsPorts.contains(ListenPort.of(route).toString()))
                 .map(Route::host)
                 .filter(host -> !host.isEmpty() && !host.equals("*"))
                 .map(this::ofDomain)
@@ -95,10 +98,19 @@ final class ApplicationCertificates {
     }
 
     private static Coverage coverage(String domain, CertificateStatus certificate) {
-        boolean isValid = certificate.notAfter() != null && certificate.dateProblem().stream().allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
+        boolean isValid = certificate.notAfter() != null
+                && certificate.dateProblem().stream()
+                        .allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
         State otherwise = certificate.isBeingOrdered() ? State.ORDERING : State.MISSING;
         Optional<Problem> fault = certificate.fault();
-        return new Coverage(domain, isValid ? State.VALID : otherwise, certificate.name(), certificate.origin().label(), certificate.notAfter(), fault.map(Problem::message), fault.map(Problem::hint));
+        return new Coverage(
+                domain,
+                isValid ? State.VALID : otherwise,
+                certificate.name(),
+                certificate.origin().label(),
+                certificate.notAfter(),
+                fault.map(Problem::message),
+                fault.map(Problem::hint));
     }
 
     private Coverage uncovered(String domain) {
@@ -107,6 +119,7 @@ final class ApplicationCertificates {
             return new Coverage(domain, State.ORDERING, null, null, null, Optional.empty(), Optional.empty());
         }
         Problem fault = PlatformProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg("domains", domain));
-        return new Coverage(domain, State.MISSING, null, null, null, Optional.of(fault.message()), Optional.of(fault.hint()));
+        return new Coverage(
+                domain, State.MISSING, null, null, null, Optional.of(fault.message()), Optional.of(fault.hint()));
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -9,6 +8,7 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -56,7 +56,7 @@ public record ApplicationEntry(
             @JsonInclude(Include.ALWAYS) @Nullable String version,
             @JsonUnwrapped Condition condition,
             @JsonUnwrapped TrafficFigures figures,
-Optional<ResourceUse> load,
+            Optional<ResourceUse> load,
             @JsonInclude(Include.NON_DEFAULT) List<String> loadBalancers) {
         public String displayName() {
             return name.isEmpty() ? label : name;

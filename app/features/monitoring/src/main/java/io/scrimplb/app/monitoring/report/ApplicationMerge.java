@@ -1,13 +1,13 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.Comparator;
-import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -118,7 +118,9 @@ final class ApplicationMerge {
                 worst,
                 TrafficFigures.sum(
                         reports.stream().map(report -> report.entry.figures()).toList()),
-reports.stream().flatMap(report -> report.entry.load().stream()).max(Comparator.comparingDouble(ResourceUse::dominantShare)),
+                reports.stream()
+                        .flatMap(report -> report.entry.load().stream())
+                        .max(Comparator.comparingDouble(ResourceUse::dominantShare)),
                 seenBy.size() < reports.size() ? seenBy : List.of());
     }
 }

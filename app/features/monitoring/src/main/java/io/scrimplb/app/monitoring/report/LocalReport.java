@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.proxy.telemetry.ResourceUse;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.sun.management.OperatingSystemMXBean;
@@ -28,6 +27,7 @@ import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -196,7 +196,11 @@ public final class LocalReport {
     }
 
     private static Endpoint endpoint(
-            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, Reason> why, Map<String, ResourceUse> loads) {
+            ApplicationStatus application,
+            EndpointStatus endpoint,
+            TrafficSample sample,
+            Map<String, Reason> why,
+            Map<String, ResourceUse> loads) {
         Reason reason = why.get(application.name() + ' ' + endpoint.address());
         return new Endpoint(
                 endpoint.address(),
@@ -208,7 +212,7 @@ public final class LocalReport {
                 endpoint.version(),
                 Condition.of(endpoint, reason == null ? null : reason.describe(application.isUdp())),
                 TrafficFigures.forMerging(sample.endpoint(application.name(), endpoint.address())),
-Optional.ofNullable(loads.get(endpoint.address())),
+                Optional.ofNullable(loads.get(endpoint.address())),
                 List.of());
     }
 

@@ -1,11 +1,10 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.monitoring.report.ApplicationCertificates.Coverage;
-import java.util.HashMap;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.monitoring.report.ApplicationCertificates.Coverage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -15,6 +14,7 @@ import io.scrimplb.io.Json;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -61,9 +61,10 @@ public record Overview(
         for (ApplicationStatus application : matched) {
             ranks.put(application.name(), rank(byApplication.get(application.name()), certificates.of(application)));
         }
-        matched.sort(Comparator.comparingInt((ApplicationStatus application) -> ranks.getOrDefault(application.name(), 0))
-                .thenComparing(Overview::title)
-                .thenComparing(ApplicationStatus::name));
+        matched.sort(
+                Comparator.comparingInt((ApplicationStatus application) -> ranks.getOrDefault(application.name(), 0))
+                        .thenComparing(Overview::title)
+                        .thenComparing(ApplicationStatus::name));
         List<ApplicationStatus> page =
                 matched.stream().skip(offset).limit(limit).toList();
         List<String> names = page.stream().map(ApplicationStatus::name).toList();
@@ -87,7 +88,8 @@ public record Overview(
         answer.set(PROBLEMS, Entries.write(problems.stream().limit(MAX_PROBLEMS)));
         answer.put("matched", matched.size());
         ArrayNode rows = answer.putArray("applications");
-        var access = new ApplicationAccess(status.listeners(), certificates, spec.get(), shared.get(), Set.copyOf(names));
+        var access =
+                new ApplicationAccess(status.listeners(), certificates, spec.get(), shared.get(), Set.copyOf(names));
         for (ApplicationStatus application : page) {
             row(entries, application.name(), byApplication).ifPresent(row -> {
                 row.setAll(Json.tree(access.describe(application, URLS_OF_ROW)));
@@ -107,7 +109,8 @@ public record Overview(
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         return row(entries, name, byApplication(fleet.problems())).map(row -> {
             Status status = fleet.recentStatus();
-            var access = new ApplicationAccess(status.listeners(), certificates(status), spec.get(), shared.get(), Set.of(name));
+            var access = new ApplicationAccess(
+                    status.listeners(), certificates(status), spec.get(), shared.get(), Set.of(name));
             status.applications().stream()
                     .filter(application -> application.name().equals(name))
                     .forEach(application -> row.setAll(Json.tree(access.describe(application, URLS_OF_ONE))));
@@ -148,7 +151,11 @@ public record Overview(
 
     /** Returns the first domain, or the name of an application that has none. */
     private static String title(ApplicationStatus application) {
-        return application.routes().stream().map(Route::host).filter(host -> !host.isEmpty() && !host.startsWith("*")).findFirst().orElse(application.name());
+        return application.routes().stream()
+                .map(Route::host)
+                .filter(host -> !host.isEmpty() && !host.startsWith("*"))
+                .findFirst()
+                .orElse(application.name());
     }
 
     private ApplicationCertificates certificates(Status status) {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
@@ -13,6 +12,7 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Target;
 import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,7 +96,11 @@ final class StatusChanges {
             ApplicationStatus was = known.remove(application.name());
             Target target = Target.ofApplication(application.name());
             if (was == null) {
-String places = application.endpoints().stream().filter(endpoint -> !isStatic(endpoint)).map(StatusChanges::place).distinct().collect(Collectors.joining(", "));
+                String places = application.endpoints().stream()
+                        .filter(endpoint -> !isStatic(endpoint))
+                        .map(StatusChanges::place)
+                        .distinct()
+                        .collect(Collectors.joining(", "));
                 events.add(ClusterEvent.info(
                         "application-appeared",
                         target.withMachine(
@@ -183,18 +187,20 @@ String places = application.endpoints().stream().filter(endpoint -> !isStatic(en
     }
 
     private static boolean isStatic(EndpointStatus endpoint) {
-return endpoint.member().equals(EndpointSpec.STATIC_MEMBER);
-}
+        return endpoint.member().equals(EndpointSpec.STATIC_MEMBER);
+    }
 
     private static String place(EndpointStatus endpoint) {
         if (isStatic(endpoint)) {
-return endpoint.label();
-}
+            return endpoint.label();
+        }
         return endpoint.machine().isEmpty() ? endpoint.member() : endpoint.machine();
     }
 
     private static String name(EndpointStatus endpoint) {
-        return endpoint.machine().isEmpty() && !isStatic(endpoint) ? endpoint.label() + " on " + endpoint.member() : endpoint.label();
+        return endpoint.machine().isEmpty() && !isStatic(endpoint)
+                ? endpoint.label() + " on " + endpoint.member()
+                : endpoint.label();
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {

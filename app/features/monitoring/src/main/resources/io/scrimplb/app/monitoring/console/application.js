@@ -219,6 +219,7 @@ function certificateLink({ state, name, 'not-after': end }) {
 
 /**
  * Turns effective values into rows. The values of one filter share a row, which is named after what the filter does.
+ * The costs of DRF share one too.
  *
  * @param {Api.EffectiveValue[]} values
  * @param {Api.Endpoint[]} endpoints
@@ -228,6 +229,13 @@ function settingRows(values, endpoints) {
   const rows = new Map();
   for (const { key, value, origin } of values) {
     if (value === null) continue;
+    const [, name, index, field] = key.match(/^(balance\.costs)\[(\d+)]\.(.+)/) ?? [];
+    if (name) {
+      const costs = rows.get(name) ?? { id: name, name, origin, texts: [] };
+      costs.texts[Number(index)] = [costs.texts[Number(index)], `${field} ${value}`].filter(Boolean).join(', ');
+      rows.set(name, costs);
+      continue;
+    }
     const [, filter, part, detail] = key.match(/^(filters(?:\[\d+])?)\.([\w-]+)\.?(.*)/) ?? [];
     const id = `${filter ?? key} ${origin}`;
     const row = rows.get(id) ?? { id, name: filter ? 'filter' : settingName(key, endpoints), origin, texts: [] };
@@ -262,6 +270,7 @@ function settingName(key, endpoints) {
  */
 const inWords = origin =>
   origin
+    .replace(/^\//, 'the file /')
     .replace(/^document static-backends\/.*/, 'the console')
     .replace(/^(applications|static-backends|members)\/[^/]*$/, 'set in the console')
     .replace(/^defaults\/applications$/, 'set for all applications');

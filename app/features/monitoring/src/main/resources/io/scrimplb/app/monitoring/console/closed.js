@@ -1,7 +1,7 @@
 // The routes that answer 503 because their protection is gone, and the dialog that reopens one.
 import { send } from './api.js';
 import { ask } from './changes.js';
-import { plural } from './format.js';
+import { plural, readable } from './format.js';
 import { Card, Fold, html, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
 
 /** @param {Api.ClosedRoute} route */
@@ -12,7 +12,7 @@ function reopen(route) {
   const { url, protection, effect } = route;
   ask({
     title: `${verb(route)} ${url}?`,
-    text: `It was protected by ${protection}. ${effect}`,
+    text: readable(`It was protected by ${protection}. ${effect}`),
     action: verb(route),
     danger: true,
     async act() {
@@ -40,7 +40,7 @@ const RouteTable = ({ routes }) => html`
   <${Table} rows=${routes} rowKey=${route => route.url} columns=${[
     ['Route', route => route.url],
     ['Served for', route => route.application],
-    ['Protected by', route => route.protection],
+    ['Protected by', route => readable(route.protection)],
     useCanChange() && ['Action', button, 'actions'],
   ]} />`;
 

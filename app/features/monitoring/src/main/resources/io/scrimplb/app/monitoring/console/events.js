@@ -1,7 +1,7 @@
 // What changed, as a story: an event and what follows from it are one line.
 import { withQuery } from './api.js';
 import { undo } from './changes.js';
-import { list, localTimes, moment } from './format.js';
+import { list, moment, readable } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
 /** @import { Resource, RouteProps } from './ui.js' */
@@ -142,7 +142,7 @@ export function sentence({ event, labels }) {
   const kind = ['certificate-renewed', 'certificate-failing'].includes(event.kind)
     ? `The certificate${names.length > 1 ? 's' : ''} of `
     : '';
-  const rest = (names.length > 1 && PREDICATES[event.kind]) || localTimes(event.message);
+  const rest = (names.length > 1 && PREDICATES[event.kind]) || readable(event.message);
   return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
 }
 

@@ -1,5 +1,5 @@
 // What the list and the page of an application both say about it.
-import { count, list, localTimes, moment, plural } from './format.js';
+import { count, list, moment, plural, readable } from './format.js';
 import { html, Icon } from './ui.js';
 
 /** @import { MarkState } from './ui.js' */
@@ -76,9 +76,9 @@ const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one 
 export function stateOf(application) {
   const { problems: [worst] = [], maintenance, certificate, versions = [] } = application;
   const other = versions.find(one => one.state !== 'serving');
-  if (worst) return { mark: worst.severity, note: localTimes(worst.message) };
+  if (worst) return { mark: worst.severity, note: readable(worst.message) };
   const fault = certificateFault(certificate);
-  if (fault) return { mark: 'warning', note: localTimes(certificate?.message || fault) };
+  if (fault) return { mark: 'warning', note: readable(certificate?.message || fault) };
   if (maintenance)
     return {
       mark: 'paused',

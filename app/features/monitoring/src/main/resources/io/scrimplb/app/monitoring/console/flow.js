@@ -73,7 +73,9 @@ function markAt(application, accepts) {
   /** @param {Api.Endpoint} one */
   const blamed = one => problems.some(problem => problem.endpoint === one.address);
   if (endpoints.some(one => one.state === 'fit' && !blamed(one)))
-    return problems.find(problem => !problem.endpoint)?.severity ?? (application?.certificate?.message ? 'warning' : 'ok');
+    return (
+      problems.find(problem => !problem.endpoint)?.severity ?? (application?.certificate?.message ? 'warning' : 'ok')
+    );
   return endpoints.some(one => blamed(one) || ['unhealthy', 'ejected', 'suspected'].includes(one.state))
     ? 'error'
     : 'paused';

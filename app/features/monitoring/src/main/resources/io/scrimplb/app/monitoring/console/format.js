@@ -33,6 +33,14 @@ export const localTimes = text =>
     Math.abs(Date.parse(time) - Date.now()) > 30 * 864e5 ? date(time) : moment(time),
   );
 
+/**
+ * Prepares a text of the API for the reader, who does not know the names of the shared documents.
+ *
+ * @param {string} text
+ */
+export const readable = text =>
+  localTimes(text).replace(/(^|[ (])(?:the )?(?:document )?static-backends\//gm, '$1the shared definition of ');
+
 /** @param {string} time */
 export function ago(time) {
   const minutes = Math.floor((Date.now() - Date.parse(time)) / 60e3);
@@ -100,7 +108,7 @@ export const words = text => text.split(/[\s,]+/).filter(Boolean);
  * @param {string} text
  */
 export const sentence = text =>
-  localTimes(text)
+  readable(text)
     .replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital)
     .replace(/([^.?!])$/, '$1.');
 

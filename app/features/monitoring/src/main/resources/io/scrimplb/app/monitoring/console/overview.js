@@ -6,7 +6,7 @@ import { TrafficCard } from './charts.js';
 import { BlockingRoutes, UnusedRoutes, useClosedRoutes } from './closed.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
-import { count, duration, localTimes, moment, plural } from './format.js';
+import { count, duration, moment, plural, readable } from './format.js';
 import {
   applicationLink,
   html,
@@ -97,7 +97,7 @@ function placeOf(problem) {
 export function Message({ of: { message = '', hint } }) {
   /** @param {string} text */
   const withCode = text =>
-    localTimes(text)
+    readable(text)
       .split(/'((?:sudo )?scrimp [^']+|[a-z-]+: [[{][^']+)'/)
       .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;

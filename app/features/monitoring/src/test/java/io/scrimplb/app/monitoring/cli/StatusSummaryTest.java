@@ -178,7 +178,17 @@ class StatusSummaryTest {
         List<Endpoint> endpoints = Arrays.stream(states)
                 .map(state -> state.isEmpty() ? Condition.FIT : new Condition(state, Instant.EPOCH, null))
                 .map(condition -> new Endpoint(
-                        "10.0.0.7:80", "host", "host:80", "host", "", 100, null, condition, figures, Optional.empty(), List.of()))
+                        "10.0.0.7:80",
+                        "host",
+                        "host:80",
+                        "host",
+                        "",
+                        100,
+                        null,
+                        condition,
+                        figures,
+                        Optional.empty(),
+                        List.of()))
                 .toList();
         return new ApplicationEntry(
                 name,

@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.platform.certificates.CertificateStatus;
 import static io.scrimplb.testing.Patience.NEVER;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;

@@ -1,14 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.platform.process.PlatformProblem;
-import io.scrimplb.app.platform.certificates.CertificateSource;
-import io.scrimplb.app.platform.certificates.CertificateStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
@@ -16,9 +13,12 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
@@ -182,9 +182,13 @@ final class OverviewTest {
         assertThat(row("blog").at("/certificate/state").asText()).isEqualTo("valid");
         assertThat(row("other").has("certificate")).isFalse();
         assertThat(row("shop").at("/certificate/message").asText()).contains("No certificate covers shop.example.org");
-        assertThat(overview.page(HistorySpan.DAY, "", 0, 1).at("/applications/0/name").asText()).isEqualTo("shop");
+        assertThat(overview.page(HistorySpan.DAY, "", 0, 1)
+                        .at("/applications/0/name")
+                        .asText())
+                .isEqualTo("shop");
 
-        asked.certificates.add(certificate("shop.example.org", PlatformProblem.CERTIFICATE_EXPIRED.about("shop", arg("time", Instant.EPOCH))));
+        asked.certificates.add(certificate(
+                "shop.example.org", PlatformProblem.CERTIFICATE_EXPIRED.about("shop", arg("time", Instant.EPOCH))));
         assertThat(row("shop").at("/certificate/state").asText()).isEqualTo("missing");
         assertThat(row("shop").at("/certificate/message").asText()).contains("expired");
 
@@ -197,14 +201,16 @@ final class OverviewTest {
     void aWildcardThatIsBeingOrderedIsNeitherValidNorAFault() {
         offer("blog", ":443 blog.example.com/");
         Problem ordered = PlatformProblem.CERTIFICATE_BEING_ORDERED.about("*.example.com");
-        asked.certificates.add(new CertificateStatus("*.example.com", CertificateSource.ACME, List.of(), null, null, ordered, null));
+        asked.certificates.add(
+                new CertificateStatus("*.example.com", CertificateSource.ACME, List.of(), null, null, ordered, null));
 
         assertThat(row("blog").at("/certificate/state").asText()).isEqualTo("ordering");
         assertThat(row("blog").path("certificate").has("message")).isFalse();
     }
 
     private static CertificateStatus certificate(String host, Problem expiry) {
-        return new CertificateStatus(host, CertificateSource.ACME, List.of(host), Instant.EPOCH, Instant.EPOCH, null, expiry);
+        return new CertificateStatus(
+                host, CertificateSource.ACME, List.of(host), Instant.EPOCH, Instant.EPOCH, null, expiry);
     }
 
     @Test

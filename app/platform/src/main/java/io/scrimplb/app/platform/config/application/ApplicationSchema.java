@@ -1,8 +1,6 @@
 package io.scrimplb.app.platform.config.application;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.EffectiveValue;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
@@ -11,7 +9,9 @@ import io.scrimplb.app.model.application.ApplicationOptions.ProxyProtocol;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigJson;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
@@ -326,7 +326,8 @@ public final class ApplicationSchema {
         if (value.isObject()) {
             value.forEachEntry((key, part) -> addValues(path + "." + key, part, origin, values));
         } else if (value.isArray()) {
-            values.add(new EffectiveValue(path, value.valueStream().map(JsonNode::asText).toList().toString(), origin));
+            values.add(new EffectiveValue(
+                    path, value.valueStream().map(JsonNode::asText).toList().toString(), origin));
         } else if (value.isTextual() || value.booleanValue()) {
             values.add(new EffectiveValue(path, value.asText(), origin));
         }
