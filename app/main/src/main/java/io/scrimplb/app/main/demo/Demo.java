@@ -190,7 +190,7 @@ public final class Demo implements RunningRole {
 
                   The demo sends a few requests of its own. Crash one of the two applications,
                   and see whether a request fails. Random jobs go to three servers of different
-                  shapes; open "jobs" in the console to see their shares. Ctrl-C ends the demo.
+                  shapes; open "jobs" in the console to see their load. Ctrl-C ends the demo.
 
                 """.formatted(url(), adminUrl, url().resolve(DemoApplication.CRASH_PATH)));
         out.flush();

@@ -238,8 +238,8 @@ export const remove = reading(
     if (!isOurs && (places.length || !owner))
       return takeOffline(application, {
         title: `${titleOf(application)} cannot be removed here`,
-        text: `It is defined in ${list(places) || 'a file or by labels'}. Delete the definition there, such as the labels
-          of its container. Until then, you can take it offline.`,
+        text: `It is defined in ${list(places) || 'a file or by labels'}. Delete the definition there, such as
+          the labels of its container. Until then, you can take it offline.`,
       });
     return change({
       title: `Remove ${titleOf(application)}?`,
