@@ -1,7 +1,7 @@
 // The dialogs in which an operator changes one thing.
 import { applicationPath, filePath, read, readDocument, readFile, send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
-import { instanceName, titleOf } from './facts.js';
+import { instanceName, isHttp, titleOf } from './facts.js';
 import { list, plural } from './format.js';
 import { currentRoute, Field, html, notifyFailure, Select } from './ui.js';
 
@@ -177,10 +177,11 @@ const MAINTENANCE_ENDS = [
 function takeOffline(application, wording) {
   change({
     title: `Take ${titleOf(application)} offline?`,
-    text: 'The application keeps running and keeps its settings. Visitors see a maintenance page with your message.',
+    text: `The application keeps running and keeps its settings.
+      ${isHttp(application) ? 'Visitors see a maintenance page with your message.' : 'It gets no new connections.'}`,
     initial: { message: 'We will be back soon.', minutes: 'never' },
     fields: field => html`
-      <${Field} label="Message" required ...${field('message')} />
+      ${isHttp(application) && html`<${Field} label="Message" required ...${field('message')} />`}
       <${Select} label="Back online" options=${MAINTENANCE_ENDS} ...${field('minutes')} />`,
     action: 'Take offline',
     ...wording,

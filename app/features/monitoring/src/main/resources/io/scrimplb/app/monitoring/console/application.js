@@ -348,7 +348,7 @@ function Summary({ application }) {
               <span class="dim">${last ? `Last ${unit} ${ago(last)}` : `No ${unit} yet`}</span>
             </div>
             ${note && mark !== 'error' && mark !== 'warning' && html`<p>${note}.</p>`}
-            ${maintenance?.message && html`<p>Visitors read: “${maintenance.message}”</p>`}
+            ${isHttp(application) && maintenance?.message && html`<p>Visitors read: “${maintenance.message}”</p>`}
           </div>
         </div>
         ${useCanChange() && buttons}
