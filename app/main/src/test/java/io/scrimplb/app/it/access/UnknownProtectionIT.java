@@ -108,7 +108,7 @@ class UnknownProtectionIT {
         members.start("lb2");
 
         awaitStatus("lb1", "/", 403);
-        awaitProblem("lb2", "The configuration file of lb1 restricts access to all applications with 'allow'");
+        awaitProblem("lb2", "The configuration file of lb1 restricts access to all applications with");
         awaitStatus("lb2", "/", 503);
         assertThat(get("lb2", "/").headers()).containsEntry("x-scrimp-error", "closed");
         assertThat(forwards(tcpPort)).isFalse();
@@ -125,6 +125,8 @@ class UnknownProtectionIT {
         members.reload("lb2");
         awaitStatus("lb2", "/", 200);
         assertThat(forwards(tcpPort)).isTrue();
+        awaitProblem("lb1", "default-filters-differ");
+        awaitProblem("lb2", "default-filters-differ");
         second.remove("allow");
         members.reload("lb2");
         awaitStatus("lb2", "/", 200);
@@ -132,10 +134,18 @@ class UnknownProtectionIT {
         first.put("allow", "192.0.2.3");
         members.reload("lb1");
         awaitStatus("lb2", "/", 503);
+        awaitProblem("lb2", "'scrimp reopen defaults' on lb2");
+        members.call("lb2", "POST", "reopenings", "{\"route\": \"defaults\"}");
+        awaitStatus("lb2", "/", 200);
+        awaitStatus("lb1", "/", 403);
+        first.put("allow", "192.0.2.4");
+        members.reload("lb1");
+        awaitStatus("lb2", "/", 503);
         first.remove("allow");
         members.reload("lb1");
         awaitStatus("lb1", "/", 200);
         awaitStatus("lb2", "/", 200);
+        Waiting.promptly("the warning ends", () -> !problems("lb1").contains("default-filters"));
     }
 
     @Test

@@ -423,6 +423,59 @@ class TraefikLabelsIT {
         assertThat(curl("https://vault.test/")).startsWith("HTTP/1.1 503");
     }
 
+    @Test
+    void recreatingAContainerDoesNotWithdrawALostConstraint() throws Exception {
+        paste("""
+                {"constraint": {"label": "public=true", "filters": [{"allow": "127.0.0.8"}]}}""");
+        List<String> names = List.of("updated", "labelled", "protected", "early");
+        for (String name : names) {
+            runAt(name);
+        }
+        Scrimp balancer = startBalancer(true);
+        for (String name : names) {
+            await("https://" + name + ".test/", "HTTP/1.1 403");
+        }
+        recreate("early", "public=true");
+        await("https://early.test/", "early got");
+
+        settings.remove("constraint");
+        restart(balancer);
+        recreate("updated");
+        recreate("labelled", "public=true");
+        recreate("protected", "scrimp.allow=127.0.0.1");
+
+        await("https://labelled.test/", "labelled got");
+        await("https://protected.test/", "protected got");
+        assertThat(curl("https://updated.test/")).startsWith("HTTP/1.1 503");
+        assertThat(command("reopen", "updated.test", "--yes").awaitExit()).isZero();
+        await("https://updated.test/", "updated got");
+    }
+
+    @Test
+    void recreatingAContainerDoesNotWithdrawTheFiltersOfALostEntryPoint() throws Exception {
+        paste("""
+                {"entrypoints": {"websecure": [{"allow": "127.0.0.8"}]}}""");
+        runAt("vault");
+        Scrimp balancer = startBalancer(true);
+        await("https://vault.test/", "HTTP/1.1 403");
+
+        settings.remove("entrypoints");
+        balancer = restart(balancer);
+        recreate("vault");
+        runAt("later");
+        await("https://later.test/", "later got");
+        assertThat(curl("https://vault.test/")).startsWith("HTTP/1.1 503");
+
+        settings.putObject("entrypoints").putArray("websecure");
+        restart(balancer);
+        await("https://vault.test/", "vault got");
+    }
+
+    private void recreate(String name, String... labels) throws IOException {
+        engine.destroy(name);
+        runAt(name, labels);
+    }
+
     private Scrimp restart(Scrimp balancer) throws Exception {
         balancer.term();
         balancer.awaitExit();

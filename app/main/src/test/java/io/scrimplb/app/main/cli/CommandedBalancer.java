@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import java.util.HashMap;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,6 +84,30 @@ final class CommandedBalancer implements AutoCloseable {
                 new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of()).load(request),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
         await().until(() -> balancer.notReady().isEmpty());
+    }
+
+    /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
+    void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
+        stop();
+        Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
+        environment.putAll(variables);
+        environment.putAll(Map.of(
+                "SCRIMP_BIND_ADDRESS", "127.0.0.1",
+                "SCRIMP_PORT", "0",
+                "SCRIMP_ADMIN_ADDRESS", "127.0.0.1:0",
+                "SCRIMP_ADMIN_TOKEN", ADMIN_TOKEN,
+                "SCRIMP_CLUSTER_SECRET", SECRET,
+                "SCRIMP_STATE_DIR", directory.resolve("state").toString(),
+                "SCRIMP_APPLICATION_CONFIG_DIR", directory.resolve("apps.d").toString()));
+        var request = new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
+        balancer = LoadBalancer.start(
+                new ConfigLoader(ScrimpModules.schema(), environment, searchPath).load(request),
+                new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
+        await().until(() -> balancer.notReady().stream().allMatch(reason -> reason.contains("all applications with")));
+    }
+
+    boolean isReady() {
+        return balancer.notReady().isEmpty();
     }
 
     void stop() {

@@ -578,10 +578,15 @@ class GuardsTest {
     }
 
     @Test
-    void aProtectedFileCanBeRestoredWithItsOldTime() {
-        run("one", file("admin", URL, OTHER_ALLOW, 11));
+    void aFileThatIsRestoredWithItsOldTimeServesOnlyIfItHasAllRecordedFilters() {
+        String both = "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}";
+        run("one", file("admin", URL, ALLOW, 12));
+        assertThat(run("one", file("admin", URL, both, 11))).isEqualTo("admin protected");
 
-        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+        assertThat(run("one", ADMIN)).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("503");
+
+        assertThat(followHint()).isEqualTo("admin protected");
     }
 
     @Test

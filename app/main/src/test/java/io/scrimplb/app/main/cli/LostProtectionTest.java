@@ -1,0 +1,241 @@
+package io.scrimplb.app.main.cli;
+
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterEach;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Map;
+import java.util.List;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.net.ServerSocket;
+import java.net.InetAddress;
+import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Part;
+/** A source that is missing, damaged or older withdraws no protection, and a source that is present does. */
+@Tag(Part.SLOW)
+class LostProtectionTest {
+    private static final String ALLOW = "{\"allow\": \"192.0.2.1\"}";
+    private static final String SHARED = "defaults/applications";
+
+    @TempDir
+    Path directory;
+
+    private CommandedBalancer balancer;
+    private Path file;
+    private Path otherFile;
+
+    @BeforeEach
+    void start() throws Exception {
+        file = directory.resolve("scrimp.json");
+        otherFile = directory.resolve("scrimp.yaml");
+        balancer = new CommandedBalancer(directory);
+        balancer.command("add", "site=" + balancer.originPort() + ",a.test");
+    }
+
+    @AfterEach
+    void stop() {
+        balancer.close();
+    }
+
+    private int status() throws Exception {
+        return balancer.status("");
+    }
+
+    private int restart() throws Exception {
+        return restart(Map.of());
+    }
+
+    private int restart(Map<String, String> variables) throws Exception {
+        balancer.restartWith(List.of(file, otherFile), variables);
+        return status();
+    }
+
+    private String get(String path) throws Exception {
+        return balancer.send(CommandedBalancer.ADMIN_TOKEN, "GET", path, "").body();
+    }
+
+    private void save(String document, String json) throws Exception {
+        var reply = balancer.send(CommandedBalancer.ADMIN_TOKEN, "PUT", "config/" + document, json);
+        assertThat(reply.ok()).as(reply.body()).isTrue();
+    }
+
+    private void protectInFile() throws Exception {
+        Files.writeString(file, ALLOW);
+        assertThat(restart()).isEqualTo(403);
+    }
+
+    private void assertThatTheHintOpens() throws Exception {
+        Pattern command = Pattern.compile("'scrimp reopen ([^' ]+)'");
+        Matcher hint = await().until(() -> command.matcher(get("status")), Matcher::find);
+        balancer.command("reopen", hint.group(1), "--yes");
+        assertThat(status()).isEqualTo(200);
+        await().until(balancer::isReady);
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"missing", "another", "older"})
+    void aLostConfigurationFileClosesTheApplications(String loss) throws Exception {
+        protectInFile();
+        Files.delete(file);
+        if (loss.equals("another")) {
+            Files.writeString(otherFile, "filters: [{deny: 192.0.2.9}]");
+        } else if (loss.equals("older")) {
+            Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
+        }
+
+        assertThat(restart()).isEqualTo(503);
+        balancer.send(CommandedBalancer.ADMIN_TOKEN, "POST", "reopenings?dry-run=true", "{\"route\": \"defaults\"}");
+        assertThat(restart()).isEqualTo(503);
+        assertThat(balancer.isReady()).isFalse();
+        assertThat(get("status")).contains("default-filters-lost", "an allow list (192.0.2.1", file.toString());
+        assertThatTheHintOpens();
+    }
+
+    @Test
+    void aConfigurationFileCanReturnBeRenamedAndBeEdited() throws Exception {
+        protectInFile();
+        Path away = Files.move(file, directory.resolve("away"));
+        balancer.command("reload");
+        assertThat(status()).isEqualTo(503);
+
+        Files.move(away, otherFile);
+        balancer.command("reload");
+        assertThat(status()).isEqualTo(403);
+
+        balancer.stop();
+        Files.writeString(otherFile, "{}");
+        assertThat(restart()).isEqualTo(200);
+        Files.delete(otherFile);
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @Test
+    void anApplicationThatHasTheLostFiltersItselfIsServed() throws Exception {
+        protectInFile();
+        save("applications/site", ALLOW);
+        Files.delete(file);
+
+        assertThat(restart()).isEqualTo(403);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SCRIMP_ALLOW=192.0.2.1", "SCRIMP_FILTERS=[{\"allow\": \"192.0.2.1\"}]"})
+    void aVariableCanChangeButNotDisappear(String assignment) throws Exception {
+        String[] variable = assignment.split("=", 2);
+        Files.writeString(file, "{}");
+        assertThat(restart(Map.of(variable[0], variable[1]))).isEqualTo(403);
+        assertThat(restart(Map.of(variable[0], variable[1].replace("192.0.2", "127.0.0")))).isEqualTo(200);
+
+        assertThat(restart()).isEqualTo(503);
+        assertThat(get("status")).contains(variable[0]);
+        assertThatTheHintOpens();
+    }
+
+    @Test
+    void aPasswordThatTheFileTakesFromAVariableIsRemovedInTheFile() throws Exception {
+        Files.writeString(file, "{\"password\": \"${USERS}\"}");
+        assertThat(restart(Map.of("USERS", "anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP."))).isEqualTo(401);
+
+        Files.writeString(file, "{}");
+
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SHARED, "applications/site"})
+    void aDamagedDocumentWithdrawsNothing(String document) throws Exception {
+        save(document, ALLOW);
+        assertThat(status()).isEqualTo(403);
+        balancer.stop();
+        Path documents = directory.resolve("state/shared-configuration/documents.jsonl");
+        Files.writeString(documents, Files.readString(documents).substring(9));
+
+        assertThat(restart()).isEqualTo(503);
+        save(document, "{\"compress\": false}");
+        assertThat(status()).as("after an unrelated edit").isEqualTo(503);
+        assertThatTheHintOpens();
+    }
+
+    @Test
+    void sharedFiltersAreRemovedByAnEditOrADeletion() throws Exception {
+        save(SHARED, ALLOW);
+        save(SHARED, "{}");
+        assertThat(status()).isEqualTo(200);
+
+        save(SHARED, ALLOW);
+        assertThat(restart()).isEqualTo(403);
+        balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "config/" + SHARED, "");
+        assertThat(status()).isEqualTo(200);
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "applications/site", SHARED})
+    void aRestoreKeepsTheGuardsOfItsDisk(String place) throws Exception {
+        String archive = directory.resolve("backup.zip").toString();
+        balancer.command("backup", archive);
+        if (place.equals("file")) {
+            balancer.command("add", "site", "--allow", "192.0.2.1");
+        } else {
+            save(place, ALLOW);
+        }
+        assertThat(status()).isEqualTo(403);
+        balancer.stop();
+
+        balancer.command("restore", archive);
+
+        assertThat(restart()).isEqualTo(503);
+        assertThatTheHintOpens();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDefinitionLosesTheFiltersOfTheEntryThatItReplacesOnlyIfTheFileIsPresent(boolean document) throws Exception {
+        balancer.command("remove", "site");
+        String keys = "\"name\": \"b\", \"domains\": \"a.test\", \"address\": \"127.0.0.1:" + balancer.originPort() + '"';
+        Files.writeString(file, "{\"static-backends\": [{" + keys + ", \"allow\": \"192.0.2.1\"}]}");
+        Map<String, String> variables = document ? Map.of() : Map.of("SCRIMP_STATIC_BACKENDS", "[{" + keys + "}]");
+        if (document) {
+            save("static-backends/b", "{" + keys + "}");
+        }
+        assertThat(restart(variables)).isEqualTo(403);
+
+        Files.delete(file);
+        assertThat(restart(variables)).isEqualTo(503);
+
+        Files.writeString(file, "{}");
+        assertThat(restart(variables)).isEqualTo(200);
+    }
+
+    @Test
+    void aRefusedChangeNeitherClosesNorOpensARoute() throws Exception {
+        restart();
+        int port = RefusingAddress.portForLater();
+        assertThat(addProtected(port, "old.test")).isEqualTo(200);
+        balancer.command("remove", "new");
+        restart();
+
+        try (var taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(addProtected(taken.getLocalPort(), "old.test,new.test,*.new.test")).isEqualTo(409);
+        }
+
+        assertThat(get("closed-routes")).contains("old.test").doesNotContain("new.test");
+    }
+
+    private int addProtected(int listenPort, String domains) throws Exception {
+        String body = """
+                {"application": "new=%d,%s", "settings": {"allow": "192.0.2.1", "listen-port": %d}}
+                """.formatted(balancer.originPort(), domains, listenPort);
+        return balancer.send(CommandedBalancer.ADMIN_TOKEN, "POST", "local-applications", body).status();
+    }
+}
