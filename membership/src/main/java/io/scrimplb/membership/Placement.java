@@ -6,7 +6,8 @@ import java.util.List;
  * A load balancer's answer to {@link Membership#inquire}.
  *
  * @param number the number of the inquiry
- * @param urls the application's URLs; empty unless the application is being served
+ * @param urls the URLs at which the application is served. For {@link Inquiry.Question#ADDING}, those that it would be the
+ *     first to protect
  * @param notes one-line notes for the user, including any reasons for a rejection
  * @param localHttps whether a local name, such as {@code nas.lan}, is served over HTTPS
  */

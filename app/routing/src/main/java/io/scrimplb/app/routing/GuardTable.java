@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.MapStorage;
@@ -26,6 +27,8 @@ public final class GuardTable implements Feature {
     private static final TableDefinition<Guard> DEFINITION =
             TableDefinition.of("guards", Guard.class, guard -> guard.route().toString());
 
+    private static final String FILE = "guards.jsonl";
+
     /** How long a change waits for the other load balancers to confirm that they have saved it. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
@@ -49,13 +52,18 @@ public final class GuardTable implements Feature {
         this.registry = registry;
         this.worker = worker;
         SavedState file = files.file(
-                "guards.jsonl",
+                FILE,
                 "after a restart, the routes of a missing protected application might be served without protection");
         // The planners limit the guards. The table takes more, so that the two sides of a partition can merge.
         this.storage = new MapStorage<>(
                 DEFINITION, BinaryOperator.maxBy(Guard.OLDEST_FIRST), file, 2 * Guard.MAX_ROUTES + Guard.MAX_ENDED);
         storage.keepNewest(Guard::hasEnded, Guard::stampMillis, guard -> 1, Guard.MAX_ENDED);
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
+    }
+
+    /** A restore keeps the guards that are on the disk, because the backup may lack later protection. */
+    public static MergedFiles mergedOnRestore() {
+        return MergedFiles.ofTable(FILE, DEFINITION.codec().decoder()::decode);
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing;
 
+import java.util.Optional;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenPort;
@@ -33,11 +36,13 @@ public final class PlacementAnswers implements MembershipEvents {
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
     private final GuardTable guards;
+private final FileDefaultsTable defaults;
     private final BiConsumer<String, Placement> answers;
 
     /** @param answers sends an answer to the member with the given ID; must not block */
-    public PlacementAnswers(ControlLoop control, GuardTable guards, BiConsumer<String, Placement> answers) {
+    public PlacementAnswers(ControlLoop control, GuardTable guards, FileDefaultsTable defaults, BiConsumer<String, Placement> answers) {
         this.guards = guards;
+this.defaults = defaults;
         this.control = control;
         this.answers = answers;
     }
@@ -80,7 +85,8 @@ public final class PlacementAnswers implements MembershipEvents {
             waiting.remove(member.id());
             return;
         }
-        var unused = store(change, inquiry).whenComplete((answer, failure) -> {
+        CompletableFuture<Placement> stored = reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
+        var unused = stored.whenComplete((answer, failure) -> {
             waiting.remove(member.id());
             answers.accept(
                     member.id(),
@@ -90,18 +96,32 @@ public final class PlacementAnswers implements MembershipEvents {
         });
     }
 
+    private Optional<CompletableFuture<Placement>> reopenDefaults(Registry registry, Member member, Inquiry inquiry) {
+        if (inquiry.question() == Inquiry.Question.REMOVING || !inquiry.subject().equals(DefaultsCheck.SUBJECT)) {
+            return Optional.empty();
+        }
+        return registry.defaultsReopening(member).map(reopening -> {
+            List<String> notes = List.of(reopening.effect());
+            return inquiry.question() == Inquiry.Question.CLOSED
+                    ? CompletableFuture.completedFuture(new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
+                    : defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
+        });
+    }
+
     private CompletableFuture<Placement> store(InquiryAnswer.GuardChange change, Inquiry inquiry) {
         if (change.guards().isEmpty() || inquiry.question() == Inquiry.Question.CLOSED) {
             Placement.State state = change.refused() ? Placement.State.REFUSED : Placement.State.FREE;
             return CompletableFuture.completedFuture(new Placement(inquiry.number(), state, List.of(), change.notes()));
         }
-        return guards.put(change.guards()).thenApply(stored -> {
-            List<String> notes = new ArrayList<>(change.notes());
-            if (!stored.missing().isEmpty()) {
-                notes.add(stored.message());
-            }
-            return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
-        });
+        return guards.put(change.guards()).thenApply(stored -> released(inquiry, change.notes(), stored));
+    }
+
+    private static Placement released(Inquiry inquiry, List<String> effects, Replication stored) {
+        List<String> notes = new ArrayList<>(effects);
+        if (!stored.missing().isEmpty()) {
+            notes.add(stored.message());
+        }
+        return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
     }
 
     private boolean isOpen(ListenPort port) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.routing.FileDefaultsTable;
+import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -185,7 +187,8 @@ record BackupCommands(CommandContext context) {
                 if (!dryRun.getAsBoolean()) {
                     context.out()
                             .println(
-                                    "Start the load balancer or backend now. Revocations found on this disk were kept."
+                                    "Start the load balancer or backend now. Revocations found on this disk were kept,"
++ " and routes that you protected after the backup stay closed."
                                             + " If the disk is new, repeat the 'scrimp revoke' commands that you ran after the backup.");
                 }
                 return ExitCode.OK;
@@ -201,7 +204,7 @@ record BackupCommands(CommandContext context) {
             throw new CommandFailure("a process is using " + used.get() + "; " + Installation.CURRENT.stopAdvice());
         }
         List<MergedFiles> merged =
-                new ArrayList<>(List.of(ClusterIdentity.mergedOnRestore(), CredentialStore.mergedOnRestore()));
+                new ArrayList<>(List.of(ClusterIdentity.mergedOnRestore(), CredentialStore.mergedOnRestore(), GuardTable.mergedOnRestore(), FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
     }

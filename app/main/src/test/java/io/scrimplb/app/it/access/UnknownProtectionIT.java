@@ -1,5 +1,7 @@
 package io.scrimplb.app.it.access;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -146,6 +148,28 @@ class UnknownProtectionIT {
         awaitStatus("lb1", "/", 200);
         awaitStatus("lb2", "/", 200);
         Waiting.promptly("the warning ends", () -> !problems("lb1").contains("default-filters"));
+    }
+
+    @Test
+    void aContainerThatCannotBeAddedLeavesNoClosedRoute() throws Exception {
+        members.config("lb1").withObject("/load-balancer-config/docker").put("socket", "unix:" + containers.socket("lb1"));
+        members.start("lb1");
+        members.invite("lb2", "lb1");
+        members.start("lb2");
+        String wanted = """
+                {"application": "blog=%d,a.test", "settings": {"container": "aa", "listen-port": %d, %s}}
+                """;
+
+        try (var taken = new ServerSocket(0)) {
+            String body = wanted.formatted(containers.port, taken.getLocalPort(), ALLOW);
+            assertThatThrownBy(() -> members.call("lb1", "POST", "local-applications", body))
+                    .hasMessageContaining("" + taken.getLocalPort());
+        }
+
+        for (String balancer : List.of("lb1", "lb2")) {
+            Waiting.promptly("blog is gone", () -> members.status(balancer).path("applications").isEmpty());
+            assertThat(members.call(balancer, "GET", "closed-routes", "").toString()).doesNotContain("a.test");
+        }
     }
 
     @Test

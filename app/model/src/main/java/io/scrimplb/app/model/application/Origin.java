@@ -1,5 +1,9 @@
 package io.scrimplb.app.model.application;
 
+import java.util.stream.Stream;
+import java.util.List;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 /**
  * Where and when an application was defined.
  *
@@ -7,8 +11,12 @@ package io.scrimplb.app.model.application;
  *     a Compose project and service or else a container name, or the key of a shared document or lease
  * @param timeMillis the file's modification, the container's creation, or the stamp of the document or lease, in
  *     milliseconds since 1970. Flags and environment variables have the time at which the process started
+ * @param protectedBy the settings outside this source that have added access filters to the definition
+ * @param consulted the settings outside this source that were present, whether or not they added anything
  */
-public record Origin(Kind kind, String id, long timeMillis) {
+public record Origin(Kind kind, String id, long timeMillis,
+        @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
+        @JsonInclude(NON_EMPTY) List<OuterSetting> consulted) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
 
     /** The kinds of sources, in order of precedence. */
@@ -20,5 +28,29 @@ public record Origin(Kind kind, String id, long timeMillis) {
         FILE,
         CONTAINER,
         LEASE
+    }
+
+    /** The settings of a machine that add access filters to the definitions of other sources. */
+    public enum OuterSetting {
+        DOCKER_CONSTRAINT,
+        DOCKER_ENTRYPOINTS,
+        /** A document, flag or variable keeps the filters of the entry that it replaces in the configuration file. */
+        CONFIGURATION_FILE
+    }
+
+    public Origin {
+        protectedBy = protectedBy.stream().distinct().toList();
+        consulted = consulted.stream().distinct().toList();
+    }
+
+    public Origin(Kind kind, String id, long timeMillis) {
+        this(kind, id, timeMillis, List.of(), List.of());
+    }
+
+    /** Returns a copy that records that a setting was present, and whether it added access filters. */
+    public Origin withConsulted(OuterSetting setting, boolean protects) {
+        return new Origin(kind, id, timeMillis,
+                protects ? Stream.concat(protectedBy.stream(), Stream.of(setting)).toList() : protectedBy,
+                Stream.concat(consulted.stream(), Stream.of(setting)).toList());
     }
 }

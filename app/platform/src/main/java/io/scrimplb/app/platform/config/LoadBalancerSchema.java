@@ -205,7 +205,7 @@ public final class LoadBalancerSchema {
                 TlsSchema.toConfig(values, sections),
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
-                new ApplicationDefaults(SettingsSchema.toLayer(values)),
+                ConfigOrigins.defaults(values),
                 values.need(TRANSPORT),
                 Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
                         .toList(),
@@ -213,7 +213,7 @@ public final class LoadBalancerSchema {
                 values.need(STATIC_BACKENDS).stream()
                         .flatMap(backend ->
                                 staticBackend(
-                                        backend, ScrimpSchema.operatorDirs(values), ScrimpSchema.originOf(backend))
+                                        backend, ScrimpSchema.operatorDirs(values), ConfigOrigins.ofApplication(backend, values))
                                         .stream())
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),

@@ -31,8 +31,6 @@ import java.util.Optional;
  * the feature modules.
  */
 public final class ScrimpSchema {
-    /** When the process started, which loads its configuration before it does anything else. */
-    private static final long STARTED_MILLIS = System.currentTimeMillis();
 
     static final Key<Boolean> LB = Key.of(
             "lb",
@@ -258,7 +256,7 @@ public final class ScrimpSchema {
                         loadBalancer.timeouts().drain(),
                         root.need(APPLICATIONS).stream()
                                 .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream()
-                                        .map(application -> application.withOrigin(originOf(values))))
+                                        .map(application -> application.withOrigin(ConfigOrigins.ofApplication(values, root))))
                                 .toList(),
                         root.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));
@@ -270,17 +268,5 @@ public final class ScrimpSchema {
      */
     static AllowedDirs operatorDirs(Values root) {
         return AllowedDirs.unrestricted(root.need(ALLOWED_DIRS));
-    }
-
-    /** Returns the origin of an application in the configuration file, in a flag or in an environment variable. */
-    static Origin originOf(Values application) {
-        if (application.origin() instanceof ValueOrigin.InFile place) {
-            Path file = Path.of(place.file()).toAbsolutePath().normalize();
-            return new Origin(
-                    Origin.Kind.CONFIGURATION,
-                    file.toString(),
-                    FileStamp.of(file).modified().toMillis());
-        }
-        return new Origin(Origin.Kind.CONFIGURATION, application.origin().toString(), STARTED_MILLIS);
     }
 }

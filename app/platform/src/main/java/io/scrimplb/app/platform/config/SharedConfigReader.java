@@ -66,6 +66,7 @@ public final class SharedConfigReader {
     private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
+    private Lineage defaultsLineage;
     private Optional<String> acmeEmail;
 
     /**
@@ -96,6 +97,7 @@ public final class SharedConfigReader {
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
+defaultsLineage = config.defaultsLineage();
         acmeEmail = config.acmeEmail();
     }
 
@@ -132,6 +134,7 @@ public final class SharedConfigReader {
                 staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
+defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
             }
             default -> {
@@ -175,7 +178,7 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideLineages),
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.application.Origin.OuterSetting;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
@@ -215,9 +216,6 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      */
     private List<Application> staticBackendConfigs(SharedConfig shared) {
         List<Application> fromFile = loaded.config().loadBalancer().staticBackends();
-        if (fromFile.isEmpty()) {
-            return shared.staticBackends();
-        }
         List<Application> all = new ArrayList<>(shared.staticBackends());
         for (Application backend : fromFile) {
             if (shared.hasStaticBackend(backend.name())) {
@@ -228,8 +226,18 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 all.add(backend);
             }
         }
+        if (loaded.file().isPresent()) {
+            for (int i = 0; i < shared.staticBackends().size(); i++) {
+                all.set(i, withFileConsulted(shared.staticBackends().get(i), all.get(i)));
+            }
+        }
         all.sort(Comparator.comparing(Application::name));
         return all;
+    }
+
+    private static Application withFileConsulted(Application document, Application merged) {
+        boolean inherits = !merged.options().settings().accessHash().equals(document.options().settings().accessHash());
+        return merged.withOrigin(merged.origin().withConsulted(OuterSetting.CONFIGURATION_FILE, inherits));
     }
 
     /** Returns whether the file or the shared documents define any static backends. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.admin.AdminServer;
@@ -281,8 +282,9 @@ public final class BalancerCore {
             MissingCertificates uncovered,
             ClusterMark mark) {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
+        var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
         var answers = new PlacementAnswers(
-                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
+                control, guards, defaults, (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),
@@ -306,7 +308,7 @@ public final class BalancerCore {
                 leases,
                 away,
                 guards,
-                new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
+                defaults,
                 firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));

@@ -283,14 +283,25 @@ public enum RoutingProblem implements ProblemCode {
                     "Check that the machine is running and that its network works.")
             .withCondition(Problem.AWAY)),
     ROUTE_CLOSED(passed("closed routes", "{description}")),
+    DEFAULT_FILTERS_LOST(error(
+            "load balancer",
+            "The load balancer {name} answers requests with 503",
+            "Access was restricted for all applications with {filters}, which is now missing, damaged or older.",
+            "Put it back, and reload or restart if it is a file or a variable. To serve without it, run"
+                    + " 'scrimp reopen defaults' on {name}.")),
     DEFAULT_FILTERS_MISSING(error(
             "load balancer",
-            "The load balancer {name} answers every request with 503",
-            "The configuration file of {other} restricts access to all applications with {keys}, and this load"
+            "The load balancer {name} answers requests with 503",
+            "The configuration file of {other} restricts access to all applications with {filters}, and this load"
                     + " balancer has no such setting.",
             "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
-                    + " document defaults/applications. To serve without it, remove it on {other}, or if that is gone,"
-                    + " copy it, reload, and remove it again.")),
+                    + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}.")),
+    DEFAULT_FILTERS_DIFFER(warning(
+            "load balancer",
+            "The load balancers {name} and {other} admit different clients",
+            "Their access filters for all applications differ: {name} has {theirs}, and {other} has {ours}.",
+            "Unless that is intended, give both the same filters and run 'scrimp reload', or move the filters to the"
+                    + " document defaults/applications.")),
     NEVER_CAUGHT_UP(error(
             "load balancer",
             "The load balancer {name} answers every request with 503",

@@ -375,7 +375,7 @@ final class Admission {
                     ProtectionText.summary(guarded.filters()),
                     application.isContainer() && Guards.refuseByDefault(guarded.filters()),
                     definition.identity(),
-                    definition.timeMillis()));
+                    definition.timeMillis(), branch == null ? guarded.accessHashes() : List.of(), application.origin().protectedBy()));
         }
         if (!override.accessHash().isEmpty()) {
             protections.add(new Guard.Protection(
@@ -384,7 +384,7 @@ final class Admission {
                     ProtectionText.summary(override.filters()),
                     false,
                     name,
-                    settings.policy().shared().overrideMillis(name)));
+                    settings.policy().shared().overrideMillis(name), override.accessHashes(), List.of()));
         }
         return protections;
     }

@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.io.UntrustedText;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import java.util.Collection;
@@ -7,21 +11,58 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The access filters that the configuration file of one load balancer sets for all applications. Configuration files are
- * not shared, so this record keeps the other load balancers from serving without those filters.
+ * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. Configuration files are
+ * not shared, so this record also keeps the other load balancers from serving without the filters in that file.
  *
  * @param id identifies the load balancer and its disk
  * @param machine the name of the load balancer
- * @param keys the settings that define the filters, for messages
- * @param hashes a hash of each filter; empty if the operator has removed them
- * @param stampMillis when the load balancer noticed the change.
+ * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
+ * @param stampMillis when {@code hashes} last changed or the operator reopened the defaults, or 0 if never
+ * @param places the filters by source, including the shared configuration
+ * @param updatedMillis when anything in this record last changed
  */
-public record FileDefaults(String id, String machine, List<String> keys, List<String> hashes, long stampMillis) {
+public record FileDefaults(String id, String machine, List<String> hashes, long stampMillis, List<Place> places,
+        @JsonInclude(NON_DEFAULT) long updatedMillis) {
+
+    /**
+     * The access filters of one source.
+     *
+     * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if an earlier build did not record it
+     * @param summary the filters in the operator's words
+     * @param lost whether the filters are gone, although their source has not withdrawn them
+     */
+    public record Place(Origin origin, List<String> hashes, String summary, boolean lost) {
+        boolean isShared() {
+            return origin.kind() == Origin.Kind.DOCUMENT;
+        }
+
+        Place asLost() {
+            return new Place(origin, hashes, summary, true);
+        }
+
+        String description() {
+            String name = origin.id().isEmpty() ? "its configuration" : UntrustedText.printable(origin.id());
+            return summary + " from " + (isShared() ? "the document " : "") + name;
+        }
+    }
 
     /** In a tie, more protection wins. */
-    public static final Comparator<FileDefaults> OLDEST_FIRST = Comparator.comparingLong(FileDefaults::stampMillis)
+    public static final Comparator<FileDefaults> OLDEST_FIRST = Comparator.comparingLong(FileDefaults::updatedMillis)
             .thenComparingInt(defaults -> defaults.hashes().size())
             .thenComparing(FileDefaults::toString);
+
+    /** Completes the records of earlier builds, which have only hashes and a stamp. */
+    public FileDefaults {
+        updatedMillis = Math.max(updatedMillis, stampMillis);
+        if (places.isEmpty() && !hashes.isEmpty()) {
+            places = List.of(new Place(new Origin(Origin.Kind.FILE, "", stampMillis), hashes, "access filters", false));
+        }
+    }
+
+    /** Returns the entry of a load balancer that has never had such filters. */
+    public static FileDefaults none(String id, String machine) {
+        return new FileDefaults(id, machine, List.of(), 0, List.of(), 0);
+    }
 
     /**
      * Returns the entries that the load balancer with the given ID must obey. An entry is overruled by a later change in
@@ -36,9 +77,7 @@ public record FileDefaults(String id, String machine, List<String> keys, List<St
                 .toList();
     }
 
-    /** Returns whether a load balancer has neither such filters in its own file, nor these in the shared configuration. */
-    public boolean isMissingFrom(ApplicationDefaults own, SharedConfig shared) {
-        return own.fileAccessHashes().isEmpty()
-                && !shared.defaults().layer().accessHashes().containsAll(hashes);
+    public FileDefaults withMachine(String name) {
+        return new FileDefaults(id, name, hashes, stampMillis, places, updatedMillis);
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.application.Origin.OuterSetting;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -39,7 +41,7 @@ public record Guard(
             .thenComparingInt(guard -> guard.protections().size())
             .thenComparing(Guard::toString);
 
-    /** The layers of settings whose access filters count. Defaults do not. */
+    /** The layers of settings whose access filters count. Defaults are guarded by {@link DefaultsCheck}. */
     public enum Layer {
         DEFINITION,
         OVERRIDE
@@ -53,6 +55,8 @@ public record Guard(
      * @param closesContainer whether the filters are a container's, and refuse every request by default
      * @param source the identity of the definition, or the application name of the override
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
+     * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
+     * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
      */
     public record Protection(
             Layer layer,
@@ -60,7 +64,25 @@ public record Guard(
             @JsonInclude(NON_DEFAULT) String summary,
             @JsonInclude(NON_DEFAULT) boolean closesContainer,
             String source,
-            long timeMillis) {}
+            long timeMillis,
+            @JsonInclude(NON_EMPTY) List<String> filters,
+            @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy) {
+        /** Maximum number of hashes in {@link #filters}, because each guard stores them for each of its sources. */
+        static final int MAX_FILTERS = 8;
+
+        public Protection {
+            filters = filters.size() > MAX_FILTERS ? List.of() : filters.stream().distinct().sorted().toList();
+        }
+
+        /** Returns whether every filter of {@code other} is known to be among these filters. */
+        boolean includes(Protection other) {
+            return !other.filters.isEmpty() && filters.containsAll(other.filters);
+        }
+
+        Protection withTime(long millis) {
+            return new Protection(layer, hash, summary, closesContainer, source, millis, filters, protectedBy);
+        }
+    }
 
     public Guard {
         protections = List.copyOf(protections);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.settings.Lineage;
@@ -125,13 +126,7 @@ final class Guards {
         boolean restored = lineage.stampMillis() > protection.timeMillis()
                 && currentHash(protection).equals(protection.hash());
         return restored || lineage.descendsFrom(protection.timeMillis())
-                ? new Protection(
-                        Layer.OVERRIDE,
-                        protection.hash(),
-                        protection.summary(),
-                        false,
-                        protection.source(),
-                        lineage.stampMillis())
+                ? protection.withTime(lineage.stampMillis())
                 : protection;
     }
 
@@ -156,24 +151,36 @@ final class Guards {
         }
     }
 
-    /**
-     * Returns whether the candidate is the present word of a source that set the guard. Under the same name, an
-     * equal time is enough, because filters can also change through a variable or an included file. A container's labels
-     * cannot change, so if it has lost all its filters, or those that applied to every request, a setting such as {@code docker.constraint} has gone missing.
-     */
+    /** Returns whether the candidate is the present word of a source that set the guard, and may thus withdraw it. */
     private static boolean isOwnSource(Entry entry, Candidate candidate) {
+        return !candidate.source().isAbsent()
+                && entry.protections.stream().anyMatch(recorded -> supersedes(candidate, entry, recorded));
+    }
+
+    /**
+     * Returns whether everything that had set a definition's protection is still there, and is not older. A source that is
+     * missing, damaged or restored withdraws nothing.
+     */
+    private static boolean supersedes(Candidate candidate, Entry entry, Protection recorded) {
         Definition definition = candidate.definition();
-        SettingsLayer own = candidate.application().options().settings();
-        boolean wasClosed = entry.protections.stream().anyMatch(Protection::closesContainer);
-        boolean hasLostFilters = candidate.application().isContainer()
-                && (own.accessHashes().isEmpty() || (wasClosed && !refuseByDefault(own.filters())));
-        boolean mayBeEdited = entry.application.equals(candidate.name()) && !hasLostFilters;
-        return !definition.source().isAbsent()
-                && entry.protections.stream()
-                        .anyMatch(protection -> protection.layer() == Layer.DEFINITION
-                                && (protection.timeMillis() < definition.timeMillis()
-                                        || (mayBeEdited && protection.timeMillis() == definition.timeMillis()))
-                                && protection.source().equals(definition.identity()));
+        if (recorded.layer() != Layer.DEFINITION || !recorded.source().equals(definition.identity())) {
+            return false;
+        }
+        Application application = candidate.application();
+        SettingsLayer own = application.options().settings();
+        // The settings for containers only keep those private that do not protect themselves.
+        boolean closesContainer = application.isContainer() && refuseByDefault(own.filters());
+        if (!closesContainer && !application.origin().consulted().containsAll(recorded.protectedBy())) {
+            return false;
+        }
+        if (definition.timeMillis() != recorded.timeMillis()) {
+            return definition.timeMillis() > recorded.timeMillis();
+        }
+        // Filters can also change through a variable or an included file. A container's labels cannot change, so if it
+        // has lost all its filters, or those that applied to every request, they came from something that is missing.
+        boolean hasLostFilters = application.isContainer()
+                && (own.accessHashes().isEmpty() || (recorded.closesContainer() && !closesContainer));
+        return entry.application.equals(candidate.name()) && !hasLostFilters;
     }
 
     /**
@@ -212,20 +219,21 @@ final class Guards {
     private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
         boolean later = offered.timeMillis() > required.timeMillis();
         boolean sameSource = offered.source().equals(required.source());
+        // An older state that has every filter withdraws nothing. An old container, however, may merely have restarted.
+        boolean mayBeRestored = required.layer() == Layer.OVERRIDE
+                || !(candidate.application().isContainer() || candidate.source().isAbsent());
+        if (sameSource && mayBeRestored && offered.includes(required)) {
+            return true;
+        }
         if (sameSource && required.layer() == Layer.OVERRIDE) {
             // The guard has moved to the current revision if that descends from the protecting one.
             return offered.timeMillis() == required.timeMillis();
         }
-        // A file that is restored from a backup has its old time. An old container, however, may merely have restarted.
-        boolean restored = sameSource
-                && offered.layer() == Layer.DEFINITION
-                && !candidate.application().isContainer()
-                && !candidate.source().isAbsent();
         // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
         // password of its override, only because it has always had an allow list.
-        boolean isNew =
+        boolean isNew = !(sameSource && required.includes(offered)) &&
                 entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
-        return (later && sameSource) || ((later || restored) && isNew && restrictsEveryRequest(candidate));
+        return later && ((sameSource && supersedes(candidate, entry, required)) || (isNew && restrictsEveryRequest(candidate)));
     }
 
     /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
@@ -305,7 +313,7 @@ final class Guards {
             // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
             // load balancer may serve them, and the two would keep overwriting each other's guard.
             all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
-            all.addAll(serving);
+            all.addAll(0, serving);
         }
         all.sort(ORDER);
         Set<String> sources = new HashSet<>();
@@ -360,6 +368,11 @@ final class Guards {
         Entry entry = entry(route);
         entry.protections.clear();
         entry.removed = true;
+    }
+
+    /** Returns whether any guard could keep a definition from the route. */
+    boolean concerns(Route route) {
+        return affectedBy(route).stream().anyMatch(entry -> !entry.protections.isEmpty());
     }
 
     /** Returns the guarded routes, each with the name of its application. */

@@ -59,6 +59,18 @@ public record InquiryAnswer(Plan plan, Source requester) {
         return obstacles.stream().map(Problem::details).toList();
     }
 
+    /** Returns the URLs of the routes that have no guard yet, and would get one if the application were added. */
+    public List<String> newlyGuarded(String name, Plan trial, Collection<Guard> storedGuards) {
+        var guards = new Guards(storedGuards, plan.settings().policy());
+        return own(trial.admission().accepted(), name)
+                .filter(Candidate::isProtected)
+                .flatMap(candidate -> candidate.routes().stream())
+                .filter(route -> !guards.concerns(route))
+                .map(plan.settings().policy().claims().tls()::url)
+                .limit(WireLimits.REPORT_LINES)
+                .toList();
+    }
+
     /** Rewords a conflict between two definitions, of which the new one is not saved anywhere yet. */
     private static Problem asObstacle(Problem problem) {
         String other = problem.argument("other");

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import java.util.function.Predicate;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.AuthSpec;
@@ -64,7 +65,6 @@ final class Listeners {
     private final ClaimPolicy claims;
     private final ListenerTlsPolicy tls;
     private final TlsMaterial material;
-    private final boolean knowsProtection;
     private final RouteAssignment assignment;
     private final Findings findings;
     private final SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
@@ -76,7 +76,6 @@ final class Listeners {
         this.claims = policy.claims();
         this.tls = claims.tls();
         this.material = settings.material();
-        this.knowsProtection = settings.knowsProtection();
         this.assignment = assignment;
         this.findings = findings;
 
@@ -324,8 +323,12 @@ final class Listeners {
         return hosts;
     }
 
-    /** Returns the complete spec, with revision 0. */
-    ProxySpec toSpec(List<UpstreamSpec> ofApplications) {
+    /**
+     * Returns the complete spec, with revision 0.
+     *
+     * @param lacksProtection tests whether the upstream with a given name must answer 503
+     */
+    ProxySpec toSpec(List<UpstreamSpec> ofApplications, Predicate<String> lacksProtection) {
         List<UpstreamSpec> upstreams = new ArrayList<>(ofApplications);
         if (claims.servesConsole()) {
             upstreams.add(consoleUpstream());
@@ -335,9 +338,7 @@ final class Listeners {
                             .of(arg("domain", domain))
                             .withCause(whyHttpsIsOff())));
         }
-        if (!knowsProtection) {
-            upstreams.replaceAll(upstream -> upstream.withOnly(List.of(UNKNOWN_PROTECTION)));
-        }
+        upstreams.replaceAll(upstream -> lacksProtection.test(upstream.name()) ? upstream.withOnly(List.of(UNKNOWN_PROTECTION)) : upstream);
         assignment.closed().keySet().stream()
                 .map(this::closedUpstream)
                 .distinct()

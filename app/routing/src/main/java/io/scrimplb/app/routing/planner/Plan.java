@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
@@ -84,10 +85,20 @@ public final class Plan {
                 specs.add(sharesServer ? upstream.with(new SharedServer()) : upstream);
             }
         }
-        spec = listeners.toSpec(specs);
+        spec = listeners.toSpec(specs, name -> !settings.knowsProtection() || lacksDefaults(name));
         statuses = describeApplications();
         problems = findings.all();
         closedRoutes = routes.reopenable(admission.accepted());
+    }
+
+    /** Returns whether an application answers 503 because it lacks access filters that all applications should have. */
+    public boolean lacksDefaults(String name) {
+        ApplicationDefaults defaults = settings.policy().claims().defaults();
+        return !settings.missingDefaults().isEmpty()
+                && !application(name)
+                        .map(application -> defaults.accessHashes(application.first().application()))
+                        .orElse(List.of())
+                        .containsAll(settings.missingDefaults());
     }
 
     /** Returns what the proxy should do. The revision is 0. */

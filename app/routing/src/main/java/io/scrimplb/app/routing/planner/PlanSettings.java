@@ -11,6 +11,7 @@ import java.util.Set;
  *     io.scrimplb.app.model.application.Branch#path}
  * @param unreachable the endpoints of absent members that did not accept a connection
  * @param knowsProtection false if this load balancer may lack access filters that its cluster has. All routes then answer 503
+ * @param missingDefaults see {@link DefaultsCheck#missingHashes}. An application that lacks one of them answers 503
  */
 public record PlanSettings(
         RegistryPolicy policy,
@@ -18,4 +19,4 @@ public record PlanSettings(
         TlsMaterial material,
         Set<String> ownCluster,
         Set<InetSocketAddress> unreachable,
-        boolean knowsProtection) {}
+        boolean knowsProtection, Set<String> missingDefaults) {}

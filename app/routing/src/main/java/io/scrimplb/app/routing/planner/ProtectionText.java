@@ -53,9 +53,19 @@ final class ProtectionText {
                         .noneMatch(other ->
                                 other.hash().equals(protection.hash()) && other.timeMillis() > protection.timeMillis()))
                 .map(protection -> (protection.summary().isEmpty() ? "access filters" : protection.summary()) + " from "
-                        + place(protection))
+                        + place(protection) + outerSettings(protection))
                 .distinct()
                 .collect(Collectors.joining(" and "));
+    }
+
+    private static String outerSettings(Protection protection) {
+        return protection.protectedBy().stream()
+                .map(setting -> switch (setting) {
+                    case DOCKER_CONSTRAINT -> " and docker.constraint";
+                    case DOCKER_ENTRYPOINTS -> " and docker.entrypoints";
+                    case CONFIGURATION_FILE -> " and the configuration file";
+                })
+                .collect(Collectors.joining());
     }
 
     /** Reads a {@link Definition#identity}. */

@@ -227,7 +227,7 @@ public enum RegistryProblem implements ProblemCode {
             "Give one of the two applications another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "that route was served for {holder} with {protection}, and this definition has {offered}.",
-            "Give it the same protection, or a password or an allow list for all its requests. To serve it as it is,"
+            "Give it the same protection. To serve it as it is, whether that is public or protected in another way,"
                     + " run 'scrimp reopen {url}'.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),

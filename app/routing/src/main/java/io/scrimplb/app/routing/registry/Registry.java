@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
@@ -104,7 +106,9 @@ public final class Registry {
     private List<Application> invalidStaticBackends = List.of();
     private Predicate<MemberFacts> admitted = facts -> true;
     private Consumer<List<Guard>> guardListener = changes -> {};
-    private List<FileDefaults> requiredDefaults = List.of();
+    private Consumer<FileDefaults> defaultsListener = entry -> {};
+    private FileDefaults ownDefaults;
+    private List<FileDefaults> allDefaults = List.of();
     private boolean caughtUp = true;
     private boolean accepting = true;
     private boolean viewed;
@@ -133,6 +137,7 @@ public final class Registry {
         Instant start = clock.instant();
         long startNanos = nanoTime.getAsLong();
         this.machine = machine;
+this.ownDefaults = FileDefaults.none("", machine);
         this.policy = policy;
         this.clock = clock;
         this.monotonicClock = () -> start.plusNanos(nanoTime.getAsLong() - startNanos);
@@ -152,6 +157,11 @@ public final class Registry {
             return plan;
         }
         planned = timedInputs();
+        FileDefaults defaults = checkDefaults().entry(clock.instant());
+        if (!defaults.equals(ownDefaults)) {
+            ownDefaults = defaults;
+            defaultsListener.accept(defaults);
+        }
         Plan next = planFor(definitions());
         rollouts.apply(next.rollouts());
         // Until it serves, a load balancer may lack guards, and would replace them by those of weaker definitions.
@@ -178,10 +188,8 @@ public final class Registry {
                 .filter(known -> !known.isBackend())
                 .map(known -> Branch.nameOf(known.member()))
                 .collect(Collectors.toSet());
-        boolean lacksDefaults = requiredDefaults.stream()
-                .anyMatch(required -> required.isMissingFrom(policy.claims().defaults(), policy.shared()));
         var settings = new PlanSettings(
-                policy, addresses, material, ownCluster, Set.copyOf(unreachable), caughtUp && !lacksDefaults);
+                policy, addresses, material, ownCluster, Set.copyOf(unreachable), caughtUp, checkDefaults().missingHashes());
         Instant now = clock.instant();
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
     }
@@ -227,6 +235,7 @@ public final class Registry {
         Map<String, Boolean> needed = current.neededAbsentMembers();
         List<MemberStatus> shown = new ArrayList<>();
         List<Problem> problems = new ArrayList<>(current.problems());
+problems.addAll(problemsOfDefaults(current));
         for (KnownMember known :
                 members.all().sorted(Comparator.comparing(KnownMember::handle)).toList()) {
             problems.addAll(known.refusals());
@@ -510,10 +519,42 @@ public final class Registry {
         return invalidateIf(changed);
     }
 
-    /** Sets the filters that other load balancers apply to all applications. Without them, all routes are closed. */
-    public boolean requireDefaults(List<FileDefaults> required) {
-        requiredDefaults = required;
+    /** @param listener receives this load balancer's entry when a plan changes it, to save and replicate it; must not block */
+    public void onDefaultsChanged(Consumer<FileDefaults> listener) {
+        defaultsListener = listener;
+    }
+
+    /** Sets this load balancer's entry, from disk or from {@link #defaultsReopening}. */
+    public boolean setOwnDefaults(FileDefaults entry) {
+        ownDefaults = entry;
         return invalidateIf(true);
+    }
+
+    /** Sets the filters that the load balancers apply to all applications. */
+    public boolean setAllDefaults(Collection<FileDefaults> entries) {
+        allDefaults = List.copyOf(entries);
+        return invalidateIf(true);
+    }
+
+    private DefaultsCheck checkDefaults() {
+        return new DefaultsCheck(ownDefaults, allDefaults, policy.claims().defaults(), policy.shared());
+    }
+
+    private List<Problem> problemsOfDefaults(Plan current) {
+        DefaultsCheck check = checkDefaults();
+        List<Problem> problems = new ArrayList<>(check.error().stream().toList());
+        current.applications().stream()
+                .filter(application -> current.lacksDefaults(application.name()))
+                .forEach(application -> problems.add(RoutingProblem.CLOSED_WITH_BALANCER.about(application.name())));
+        members.present()
+                .filter(known -> !known.isBackend() && !known.isSelf())
+                .forEach(known -> check.differenceFrom(known.member().name()).ifPresent(problems::add));
+        return problems;
+    }
+
+    /** Answers {@code scrimp reopen defaults}. Returns empty unless this load balancer itself asks and lacks filters. */
+    public Optional<DefaultsCheck.Reopening> defaultsReopening(Member member) {
+        return members.find(member).filter(KnownMember::isSelf).flatMap(self -> checkDefaults().reopening(clock.instant()));
     }
 
     /** Sets whether this load balancer has ever had the shared state of its cluster. If not, all routes are closed. */
@@ -554,11 +595,12 @@ public final class Registry {
             if (inquiry.question() == Inquiry.Question.SERVING) {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
-            List<String> obstacles = answer.obstacles(wanted, planWith(wanted, answer));
+            Plan trial = planWith(wanted, answer);
+List<String> obstacles = answer.obstacles(wanted, trial);
             return new Placement(
                     inquiry.number(),
                     obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
-                    List.of(),
+                    answer.newlyGuarded(wanted.name(), trial, guards.values()),
                     obstacles);
         });
     }
@@ -573,7 +615,7 @@ public final class Registry {
                 ? wanted.origin()
                 : replaced.get(0).application().origin();
         Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
-                .withOrigin(new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE));
+                .withOrigin(new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE, List.of(), origin.consulted()));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);

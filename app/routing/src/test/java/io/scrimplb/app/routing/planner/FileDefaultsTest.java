@@ -10,7 +10,7 @@ class FileDefaultsTest {
     private static final FileDefaults FIRST = entry("id1", "lb1", 1, "hash");
 
     private static FileDefaults entry(String id, String machine, long stamp, String... hashes) {
-        return new FileDefaults(id, machine, List.of("'allow'"), List.of(hashes), stamp);
+        return new FileDefaults(id, machine, List.of(hashes), stamp, List.of(), 0);
     }
 
     @Test

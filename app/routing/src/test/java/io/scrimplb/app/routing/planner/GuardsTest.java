@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.io.Json;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -217,6 +218,25 @@ class GuardsTest {
         assertThat(followHint()).startsWith("admin");
         assertThat(run("one", container("admin", URL, partial.replace("0.", "1."), 1)))
                 .startsWith("admin");
+    }
+
+    @Test
+    void aGuardOfAnEarlierBuildLoadsAndLearnsThatAConstraintSetIt() throws Exception {
+        Application plain = container("admin", URL, ALLOW, 1);
+        var earlier = new TestCluster();
+        earlier.backend("one", plain).registry.spec();
+        String saved = Json.text(earlier.guards.get(0)).replaceAll(",\"filters\":\\[.*?]", "");
+        assertThat(saved).doesNotContain("filters", "protected-by");
+        cluster.registry.mergeGuards(List.of(Json.read(Json.parse(saved), Guard.class)));
+        assertThat(answer()).isEqualTo("503");
+
+        Origin constrained = plain.origin().withConsulted(Origin.OuterSetting.DOCKER_CONSTRAINT, true);
+        assertThat(run("one", plain.withOrigin(constrained))).isEqualTo("admin protected");
+
+        assertThat(run("one", container("admin", URL, OPEN, 2))).isEqualTo("503");
+        assertThat(run("one", container("admin", URL, "{\"filters\": [{\"deny\": \"10.0.0.1\"}]}", 3))).isEqualTo("503");
+        assertThat(cluster.problems().toString()).contains("docker.constraint");
+        assertThat(followHint()).isEqualTo("admin open");
     }
 
     @Test

@@ -337,7 +337,7 @@ public final class TestCluster {
                 config.members(),
                 config.staticBackends(),
                 config.acmeEmail(),
-                lineages));
+                lineages, Lineage.linear(stamp)));
         registry.setPolicy(policyInForce);
     }
 

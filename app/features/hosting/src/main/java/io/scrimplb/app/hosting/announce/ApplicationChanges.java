@@ -375,6 +375,10 @@ public final class ApplicationChanges implements MembershipEvents {
 
     private Placement saveAndAwait(Change change, List<String> notes) throws RefusedException {
         boolean changes = !change.after().text().equals(change.before().text());
+        List<String> newlyGuarded = new ArrayList<>();
+        for (Application application : change.changed()) {
+            newlyGuarded.addAll(ask(Inquiry.Question.ADDING, application).urls());
+        }
         if (changes) {
             save(change.after(), change.name());
         }
@@ -400,8 +404,25 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (RefusedException e) {
             if (changes) {
                 save(change.before(), change.name());
+                reopenAfterRefusal(newlyGuarded, e);
             }
             throw e;
+        }
+    }
+
+    /**
+     * Ends the guards that a change has set before it was refused and undone.
+     *
+     * @param urls the routes that had no guard before the change
+     * @throws RefusedException if a route stays closed; the message begins with that of {@code refusal}
+     */
+    synchronized void reopenAfterRefusal(List<String> urls, RefusedException refusal) throws RefusedException {
+        try {
+            for (String url : urls) {
+                var unused = askAll(Inquiry.Question.REOPENING, url);
+            }
+        } catch (RefusedException e) {
+            throw new RefusedException(refusal.getMessage() + " (the change was undone, but may have left a closed route; see 'scrimp status' on a load balancer)");
         }
     }
 

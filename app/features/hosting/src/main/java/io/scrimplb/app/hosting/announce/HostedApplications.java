@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.announce;
 
+import io.scrimplb.app.hosting.containers.ContainerOrigins;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.TraefikConfirmation;
@@ -72,6 +73,9 @@ public final class HostedApplications {
         this.audience = audience;
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config);
+        if (files.isPresent()) {
+            docker = docker.map(settings -> ContainerOrigins.rememberPublicLabel(settings, files.get().path("")));
+        }
         this.containers = docker.map(settings -> {
             var confirmation = files.isPresent() && settings.readsTraefik()
                     ? new TraefikConfirmation(files.get().path(""))

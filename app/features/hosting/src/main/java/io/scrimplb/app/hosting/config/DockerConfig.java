@@ -21,6 +21,7 @@ import java.util.Set;
  * @param traefikWildcards whether the wildcards in Traefik's {@code tls.domains} replace the hosts' own certificates
  * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}
  * @param constraint the label that marks the public containers, if not all are public
+ * @param formerPublicLabel the {@code NAME=VALUE} of a constraint that is no longer configured
  */
 public record DockerConfig(
         boolean enabled,
@@ -32,7 +33,7 @@ public record DockerConfig(
         boolean traefikConfirmed,
         boolean traefikWildcards,
         Map<String, List<SettingsLayer.Filter>> middlewares,
-        Optional<Constraint> constraint) {
+        Optional<Constraint> constraint, Optional<String> formerPublicLabel) {
     /** A container gets {@code filters} unless it has {@code label} with exactly this value. */
     public record Constraint(String label, String value, List<SettingsLayer.Filter> filters) {}
 
@@ -60,6 +61,11 @@ public record DockerConfig(
     /** Returns whether a filter may keep a request from the application. */
     public static boolean restricts(SettingsLayer.Filter filter) {
         return !filter.accessHash().isEmpty() || filter.kind().equals("respond");
+    }
+
+    public DockerConfig withFormerPublicLabel(String label) {
+        return new DockerConfig(enabled, socket, labels, trustImages, defaultDomain, entrypoints, traefikConfirmed,
+                traefikWildcards, middlewares, constraint, Optional.of(label));
     }
 
     public boolean readsTraefik() {

@@ -563,10 +563,8 @@ final class ContainerTable {
         return found.get().applyTo(application.config(), endpoint);
     }
 
-    private static Application withOrigin(Application definition, Container container, ContainerLabels labels) {
-        var origin = new Origin(
-                Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
-        return definition.withOrigin(origin);
+    private Application withOrigin(Application definition, Container container, ContainerLabels labels) {
+        return definition.withOrigin(ContainerOrigins.of(container, labels, config));
     }
 
     /**

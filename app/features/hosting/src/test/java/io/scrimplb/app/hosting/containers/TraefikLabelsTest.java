@@ -50,7 +50,7 @@ final class TraefikLabelsTest {
                         false,
                         true,
                         Map.of(),
-                        Optional.empty()),
+                        Optional.empty(), Optional.empty()),
                 confirmation);
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.settings;
 
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.PasswordConflicts;
 import io.scrimplb.app.model.application.SettingsLayer;
@@ -38,12 +39,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplicationDefaults {
     /** The defaults that apply when nothing is configured. */
-    public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(SettingsLayer.NONE);
+    public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(SettingsLayer.NONE, List.of());
 
     /** The settings that can protect all applications. */
     public static final List<String> ACCESS_KEYS = SettingsSchema.names(Setting.Trait.PROTECTIVE);
 
+    /**
+     * The filters for all applications that one source sets.
+     *
+     * @param origin has the kind {@code FILE} for the configuration file, {@code CONFIGURATION} for an environment
+     *     variable, and {@code DOCUMENT} for the shared configuration
+     */
+    public record FilterSource(Origin origin, SettingsLayer settings) {}
+
     private final SettingsLayer fromFile;
+    private final List<FilterSource> localSources;
     /**
      * The defaults for all applications. They come from the configuration file, with the operator's overrides applied.
      */
@@ -62,14 +72,16 @@ public final class ApplicationDefaults {
      * Creates the defaults from the configuration file.
      *
      * @param written valid values for {@link SettingsSchema#DEFAULTS}
+     * @param localSources see {@link #localSources}
      */
-    public ApplicationDefaults(SettingsLayer written) {
-        this(written, SettingsDocument.NONE, Map.of());
+    public ApplicationDefaults(SettingsLayer written, List<FilterSource> localSources) {
+        this(written, localSources, SettingsDocument.NONE, Map.of());
     }
 
     private ApplicationDefaults(
-            SettingsLayer fromFile, SettingsDocument above, Map<String, SettingsDocument> overrides) {
+            SettingsLayer fromFile, List<FilterSource> localSources, SettingsDocument above, Map<String, SettingsDocument> overrides) {
         this.fromFile = fromFile;
+this.localSources = List.copyOf(localSources);
         this.common = above.over(fromFile);
         this.complete = above.complete();
         this.overrides = Map.copyOf(overrides);
@@ -84,7 +96,7 @@ public final class ApplicationDefaults {
                 documents.put(name, application.settings());
             }
         });
-        return new ApplicationDefaults(fromFile, shared.defaults(), documents);
+        return new ApplicationDefaults(fromFile, localSources, shared.defaults(), documents);
     }
 
     /** Returns the settings of an application that has no settings or overrides of its own. */
@@ -145,6 +157,16 @@ public final class ApplicationDefaults {
     /** Returns a stable hash of each access filter that the configuration file sets for all applications. */
     public List<String> fileAccessHashes() {
         return fromFile.accessHashes();
+    }
+
+    /** Returns the configuration file, if there is one, and the environment variables that set filters. */
+    public List<FilterSource> localSources() {
+        return localSources;
+    }
+
+    /** Returns a stable hash of each access filter that applies to an application, whichever source sets it. */
+    public List<String> accessHashes(Application application) {
+        return merged(application).accessHashes();
     }
 
     /** Returns the settings of an application's override, which are empty if it has none. */

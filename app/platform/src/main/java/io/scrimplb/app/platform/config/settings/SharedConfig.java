@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
  * @param overrideLineages see {@link #overrideLineage}
+ * @param defaultsLineage the lineage of the document that holds {@code defaults}, even if it is deleted
  */
 public record SharedConfig(
         SettingsDocument defaults,
@@ -30,9 +31,9 @@ public record SharedConfig(
         Map<String, AdminState> members,
         List<Application> staticBackends,
         Optional<String> acmeEmail,
-        Map<String, Lineage> overrideLineages) {
+        Map<String, Lineage> overrideLineages, Lineage defaultsLineage) {
     public static final SharedConfig EMPTY =
-            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of());
+            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Lineage.NONE);
 
     public SharedConfig {
         applications = Map.copyOf(applications);
@@ -97,7 +98,7 @@ public record SharedConfig(
                         new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
             }
         });
-        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideLineages);
+        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage);
     }
 
     /**

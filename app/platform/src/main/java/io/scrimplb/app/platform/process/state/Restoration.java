@@ -65,7 +65,7 @@ public final class Restoration {
     }
 
     /**
-     * Files that record revocations. A restore merges them instead of replacing them.
+     * Files that record revocations or guards. A restore merges them instead of replacing them.
      *
      * @param names a regular expression for their paths within a state directory
      */

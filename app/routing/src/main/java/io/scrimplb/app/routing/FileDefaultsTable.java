@@ -1,5 +1,8 @@
-package io.scrimplb.app.roles.balancer;
+package io.scrimplb.app.routing;
 
+import java.util.concurrent.CompletableFuture;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -24,8 +27,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 
-/** Saves and shares the {@link FileDefaults} of all load balancers, and reports if this one lacks them. Thread-safe. */
-final class FileDefaultsTable implements Feature {
+/** Saves and shares the {@link FileDefaults} of all load balancers, and makes this one unready if it lacks them. Thread-safe. */
+public final class FileDefaultsTable implements Feature {
 
     private static final TableDefinition<FileDefaults> DEFINITION =
             TableDefinition.of("file-defaults", FileDefaults.class, FileDefaults::id);
@@ -33,22 +36,22 @@ final class FileDefaultsTable implements Feature {
     /** Maximum number of load balancers in the table. The latest changes are kept. */
     private static final int MAX_ENTRIES = 50;
 
-    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+    private static final String FILE = "file-defaults.jsonl";
+
+    /** How long a change waits for the other load balancers to confirm that they have saved it. */
+    private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     private final String id;
     private final String machine;
-    private final ActiveConfig config;
     private final ControlLoop control;
     private final Registry registry;
-    private final Roster roster;
     private final Worker worker = Worker.named("file-defaults");
     private final MapStorage<FileDefaults> storage;
     private final ReplicatedTable<FileDefaults> table;
 
     /** @param registry used directly only by {@link #open}, which runs before the control thread starts */
-    FileDefaultsTable(
+    public FileDefaultsTable(
             ClusterIdentity identity,
-            ActiveConfig config,
             ControlLoop control,
             Registry registry,
             Peers peers,
@@ -58,72 +61,52 @@ final class FileDefaultsTable implements Feature {
         // filters.
         this.id = identity.machineId().isEmpty() ? identity.name() + files.path("") : identity.machineId();
         this.machine = identity.name();
-        this.config = config;
         this.control = control;
         this.registry = registry;
-        this.roster = roster;
         SavedState file = files.file(
-                "file-defaults.jsonl",
-                "after a restart, applications might be served without the filters of another load balancer");
+                FILE,
+                "after a restart, applications might be served without the filters for all applications");
         this.storage =
                 new MapStorage<>(DEFINITION, BinaryOperator.maxBy(FileDefaults.OLDEST_FIRST), file, 2 * MAX_ENTRIES);
-        storage.keepNewest(entry -> true, FileDefaults::stampMillis, entry -> 1, MAX_ENTRIES);
+        storage.keepNewest(entry -> true, FileDefaults::updatedMillis, entry -> 1, MAX_ENTRIES);
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
+    }
+
+    /** A restore keeps the entries that are on the disk, because the backup may lack later filters. */
+    public static MergedFiles mergedOnRestore() {
+        return MergedFiles.ofTable(FILE, DEFINITION.codec().decoder()::decode);
     }
 
     @Override
     public void open(FeatureContext context) {
         storage.load();
-        storage.merge(ownChange());
-        registry.requireDefaults(required());
+        registry.setOwnDefaults(storage.get(id).orElse(FileDefaults.none(id, machine)).withMachine(machine));
+        registry.setAllDefaults(storage.values());
+        registry.onDefaultsChanged(entry -> worker.execute(() -> {
+            storage.merge(List.of(entry));
+            table.push(List.of(entry));
+        }));
         storage.onChange(changes -> {
-            var unused = control.change(known -> known.requireDefaults(required()));
+            var unused = control.change(known -> known.setAllDefaults(storage.values()));
         });
         table.open(context, "waiting for the other load balancers to say which filters apply to all applications");
-        context.onReload(() -> worker.execute(() -> {
-            List<FileDefaults> change = ownChange();
-            storage.merge(change);
-            table.push(change);
-        }));
-        context.addProblems(() -> problem()
-                .map(control.status().registry()::withClosedApplications)
-                .orElse(List.of()));
-        context.addReadinessCheck(() -> problem().map(Problem::message).stream().toList());
+        context.addReadinessCheck(() -> control.status().registry().problems().stream()
+                .filter(problem -> problem.code() == RoutingProblem.DEFAULT_FILTERS_LOST
+                        || problem.code() == RoutingProblem.DEFAULT_FILTERS_MISSING)
+                .map(Problem::message)
+                .toList());
     }
 
-    private ApplicationDefaults ownDefaults() {
-        return config.loaded().config().loadBalancer().defaults();
-    }
-
-    /** Returns a new entry if the filters in this load balancer's file differ from those of its last entry. */
-    private List<FileDefaults> ownChange() {
-        List<String> hashes = ownDefaults().fileAccessHashes();
-        if (hashes.equals(storage.get(id).map(FileDefaults::hashes).orElse(List.of()))) {
-            return List.of();
-        }
-        long stamp = roster.stampAfter(storage.values().stream()
-                .mapToLong(FileDefaults::stampMillis)
-                .max()
-                .orElse(0));
-        return List.of(new FileDefaults(
-                id, machine, config.loaded().setAmong(ApplicationDefaults.ACCESS_KEYS), hashes, stamp));
-    }
-
-    private List<FileDefaults> required() {
-        return FileDefaults.binding(storage.values(), id);
-    }
-
-    private Optional<Problem> problem() {
-        return required().stream()
-                .filter(entry -> entry.isMissingFrom(ownDefaults(), config.shared()))
-                .findFirst()
-                .map(entry -> RoutingProblem.DEFAULT_FILTERS_MISSING.about(
-                        machine, arg("other", entry.machine()), arg("keys", String.join(" and ", entry.keys()))));
+    /** Replaces this load balancer's entry. The future completes once it is saved and in force. */
+    CompletableFuture<Replication> put(FileDefaults entry) {
+        return worker.submit(() -> table.put(List.of(entry), STORE_WAIT))
+                .thenCompose(stored -> stored)
+                .thenCombine(control.change(known -> known.setOwnDefaults(entry)), (stored, status) -> stored);
     }
 
     @Override
     public void close() {
-        worker.close(CLOSE_LIMIT);
+        worker.close(STORE_WAIT);
         table.close();
     }
 }

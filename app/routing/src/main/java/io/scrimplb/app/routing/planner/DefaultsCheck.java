@@ -1,0 +1,210 @@
+package io.scrimplb.app.routing.planner;
+
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import java.util.Set;
+import java.util.Optional;
+import java.util.List;
+import java.util.Collections;
+import java.util.Collection;
+import java.time.Instant;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
+import io.scrimplb.app.routing.planner.FileDefaults.Place;
+import io.scrimplb.app.model.problem.Problem;
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import io.scrimplb.app.model.application.Origin;
+/**
+ * Compares the access filters for all applications with those that were {@linkplain FileDefaults recorded}. As with a
+ * {@link Guard}, only a source that is present can withdraw its filters. They are recorded once for each load balancer,
+ * because they may differ between load balancers, and because a removed application should leave no guard for them.
+ * Immutable.
+ */
+public final class DefaultsCheck {
+
+    /** The argument of {@code scrimp reopen} that accepts the loss of such filters. */
+    public static final String SUBJECT = "defaults";
+
+    private static final String DOCUMENT = "defaults/applications";
+
+    /**
+     * What {@code scrimp reopen defaults} does.
+     *
+     * @param entry replaces this load balancer's entry
+     */
+    public record Reopening(FileDefaults entry, String effect) {}
+
+    private final FileDefaults own;
+    private final List<FileDefaults> others;
+    private final List<String> localHashes;
+    private final List<String> sharedHashes;
+    private final Lineage lineage;
+    private final List<FilterSource> sources;
+
+    /** The filters that this load balancer has had, and that nobody has withdrawn. */
+    private final List<Place> lost;
+
+    /**
+     * @param own this load balancer's last entry
+     * @param table the entries of all load balancers. One with our ID is ignored, because it may come from a process that
+     *     is replacing this one and has read a newer file
+     */
+    public DefaultsCheck(FileDefaults own, Collection<FileDefaults> table, ApplicationDefaults defaults, SharedConfig shared) {
+        this.own = own;
+        this.others = table.stream().filter(entry -> !entry.id().equals(own.id())).sorted(FileDefaults.OLDEST_FIRST).toList();
+        this.localHashes = defaults.fileAccessHashes();
+        this.sharedHashes = shared.defaults().layer().accessHashes();
+        this.lineage = shared.defaultsLineage();
+        var document = new FilterSource(new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()), shared.defaults().layer());
+        this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document)).toList();
+        this.lost = own.places().stream().filter(this::isLost).map(Place::asLost).toList();
+    }
+
+    private boolean isLost(Place recorded) {
+        return !isInForce(recorded)
+                && sources.stream().noneMatch(source -> withdraws(source.origin(), recorded.origin()) || replaces(source, recorded));
+    }
+
+    private boolean isInForce(Place place) {
+        return withShared(localHashes).containsAll(place.hashes());
+    }
+
+    private Set<String> withShared(List<String> hashes) {
+        return Stream.concat(hashes.stream(), sharedHashes.stream()).collect(Collectors.toSet());
+    }
+
+    /** Returns whether a source is the recorded one, in the recorded state or one that follows from it. */
+    private boolean withdraws(Origin present, Origin recorded) {
+        if (!present.id().equals(recorded.id())) {
+            return recorded.id().isEmpty() && present.kind() == Origin.Kind.FILE;
+        }
+        return switch (present.kind()) {
+            case DOCUMENT -> lineage.descendsFrom(recorded.timeMillis()) || hasLeftHistory(recorded.timeMillis());
+            case FILE -> present.timeMillis() >= recorded.timeMillis();
+            default -> true;
+        };
+    }
+
+    /** A load balancer that was away for many edits no longer finds its last revision among the ancestors. */
+    private boolean hasLeftHistory(long stampMillis) {
+        return lineage.ancestors()
+                .filter(stamps -> stamps.size() >= EmbeddedFiles.MAX_REVISIONS - 1 && Collections.min(stamps) > stampMillis)
+                .isPresent();
+    }
+
+    /**
+     * Returns whether the operator has since set a new filter that restricts every request. Changing the filters that
+     * another source has had all along replaces nothing.
+     */
+    private boolean replaces(FilterSource source, Place recorded) {
+        String id = source.origin().id();
+        boolean wasAlongside = !id.equals(recorded.origin().id())
+                && own.places().stream().anyMatch(place -> place.origin().id().equals(id));
+        SettingsLayer added = source.settings()
+                .withFilters(filter -> own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
+        return !wasAlongside
+                && source.origin().timeMillis() > recorded.origin().timeMillis()
+                && Guards.refuseByDefault(added.filters());
+    }
+
+    /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
+    public FileDefaults entry(Instant now) {
+        List<Place> places = Stream.concat(presentPlaces().stream(), lost.stream()).toList();
+        List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
+        boolean sameHashes = hashes.equals(own.hashes());
+        if (sameHashes && places.equals(own.places())) {
+            return own;
+        }
+        long stamp = nextStamp(now);
+        return new FileDefaults(own.id(), own.machine(), hashes, sameHashes ? own.stampMillis() : stamp, places, stamp);
+    }
+
+    private List<Place> presentPlaces() {
+        return sources.stream()
+                .map(source -> new Place(source.origin(), source.settings().accessHashes(), ProtectionText.summary(source.settings().filters()), false))
+                .filter(place -> !place.hashes().isEmpty())
+                .toList();
+    }
+
+    private long nextStamp(Instant now) {
+        return all().stream().mapToLong(entry -> entry.updatedMillis() + 1).reduce(now.toEpochMilli(), Math::max);
+    }
+
+    private List<FileDefaults> all() {
+        return Stream.concat(others.stream(), Stream.of(own)).toList();
+    }
+
+    /**
+     * Returns the filters of another load balancer that this one must not serve without: those of its file, unless our
+     * file has filters too, and a revision of the document that it has lost and so cannot send.
+     */
+    private List<Place> missingOf(FileDefaults other) {
+        return other.places().stream()
+                .filter(place -> !isInForce(place))
+                .filter(place -> place.isShared()
+                        ? place.lost() && place.origin().timeMillis() > lineage.stampMillis()
+                        : localHashes.isEmpty())
+                .toList();
+    }
+
+    private List<Place> missing() {
+        Stream<Place> ofOthers = FileDefaults.binding(all(), own.id()).stream().flatMap(other -> missingOf(other).stream());
+        return Stream.concat(lost.stream(), ofOthers).toList();
+    }
+
+    /** Returns the hashes of the filters that all applications should have, and that the defaults may not give them. */
+    public Set<String> missingHashes() {
+        return missing().stream().flatMap(place -> place.hashes().stream()).collect(Collectors.toSet());
+    }
+
+    /** Returns the reason for {@link #missingHashes}, or empty if there are none. */
+    public Optional<Problem> error() {
+        if (!lost.isEmpty()) {
+            return Optional.of(lossOf(lost));
+        }
+        for (FileDefaults other : FileDefaults.binding(all(), own.id())) {
+            List<Place> places = missingOf(other);
+            if (!places.isEmpty()) {
+                return Optional.of(places.stream().anyMatch(Place::isShared)
+                        ? lossOf(places)
+                        : RoutingProblem.DEFAULT_FILTERS_MISSING.about(own.machine(), arg("other", other.machine()), arg("filters", describe(places))));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Problem lossOf(List<Place> places) {
+        return RoutingProblem.DEFAULT_FILTERS_LOST.about(own.machine(), arg("filters", describe(places)));
+    }
+
+    /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
+    public Optional<Problem> differenceFrom(String machine) {
+        return others.stream()
+                .filter(other -> other.machine().equals(machine) && other.stampMillis() > 0)
+                .max(FileDefaults.OLDEST_FIRST)
+                .filter(other -> missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
+                .map(other -> RoutingProblem.DEFAULT_FILTERS_DIFFER.about(
+                        machine, arg("theirs", describe(other.places())), arg("other", own.machine()), arg("ours", describe(own.places()))));
+    }
+
+    /** Returns empty if no filters are missing. */
+    public Optional<Reopening> reopening(Instant now) {
+        if (missing().isEmpty()) {
+            return Optional.empty();
+        }
+        long stamp = nextStamp(now);
+        return Optional.of(new Reopening(
+                new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), stamp),
+                "Once reopened, " + own.machine() + " serves all applications without " + describe(missing())
+                        + ". Applications that have no other protection become public."));
+    }
+
+    private static String describe(List<Place> places) {
+        return places.isEmpty() ? "none" : Findings.listed(places.stream().map(Place::description).distinct().toList());
+    }
+}

@@ -1,0 +1,143 @@
+package io.scrimplb.app.routing.planner;
+
+import org.junit.jupiter.api.Test;
+import java.util.stream.LongStream;
+import java.util.Set;
+import java.util.Optional;
+import java.util.List;
+import java.time.Instant;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
+import io.scrimplb.io.Json;
+import io.scrimplb.app.model.application.Origin;
+import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.OPEN;
+import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
+import static org.assertj.core.api.Assertions.assertThat;
+/** Which changes withdraw the access filters for all applications, especially with a second load balancer. */
+class DefaultsCheckTest {
+    private static final Instant NOW = Instant.ofEpochMilli(1_000);
+
+    private FileDefaults own = FileDefaults.none("id1", "lb1");
+    private List<FileDefaults> table = List.of();
+    private ApplicationDefaults local = ApplicationDefaults.BUILT_IN;
+    private SharedConfig shared = SharedConfig.EMPTY;
+
+    private DefaultsCheck check() {
+        return new DefaultsCheck(own, table, local, shared);
+    }
+
+    /** Records the present settings, as every plan does, and returns whether applications are served. */
+    private boolean serves() {
+        own = check().entry(NOW);
+        assertThat(check().entry(NOW)).as("a second plan changes nothing").isEqualTo(own);
+        assertThat(check().error().isEmpty()).isEqualTo(check().missingHashes().isEmpty());
+        return check().missingHashes().isEmpty();
+    }
+
+    private boolean servesWithFile(String path, String json, long time) {
+        SettingsLayer settings = TestSettings.of(json);
+        local = new ApplicationDefaults(settings, List.of(new FilterSource(new Origin(Origin.Kind.FILE, path, time), settings)));
+        return serves();
+    }
+
+    private boolean servesWithDocument(String json, long stamp, Long... ancestors) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        reader.put("defaults", "applications", Optional.of(json), new Lineage(stamp, Optional.of(Set.of(ancestors))));
+        shared = reader.result().config();
+        return serves();
+    }
+
+    private void continueOnASecondLoadBalancer() {
+        table = List.of(own);
+        own = FileDefaults.none("id2", "lb2");
+        local = ApplicationDefaults.BUILT_IN;
+    }
+
+    @Test
+    void anotherFileReplacesLostFiltersOnlyIfItIsLater() {
+        servesWithFile("a", ALLOW, 5);
+
+        assertThat(servesWithFile("b", OTHER_ALLOW, 4)).isFalse();
+        assertThat(servesWithFile("a", OPEN, 4)).isFalse();
+        assertThat(servesWithFile("b", OTHER_ALLOW, 6)).isTrue();
+    }
+
+    @Test
+    void aLostDocumentIsReplacedByANewOneButNotByAnEditOfTheFile() {
+        servesWithFile("a", ALLOW, 1);
+        servesWithDocument(OTHER_ALLOW, 2);
+        shared = SharedConfig.EMPTY;
+
+        assertThat(servesWithFile("a", ALLOW.replace("/24", "/25"), 3)).isFalse();
+        assertThat(servesWithDocument(OTHER_ALLOW.replace("/24", "/25"), 4)).isTrue();
+    }
+
+    @Test
+    void anEditThatMissedTheFiltersWithdrawsNothingButMissingManyEditsClosesNothing() {
+        servesWithDocument(ALLOW, 2, 1L);
+
+        assertThat(servesWithDocument(OPEN, 3, 1L)).isFalse();
+        assertThat(servesWithDocument(OPEN, 20, LongStream.range(11, 20).boxed().toArray(Long[]::new))).isTrue();
+    }
+
+    @Test
+    void aDocumentThatIsStillOnItsWayClosesNothing() {
+        servesWithDocument(ALLOW, 2);
+        continueOnASecondLoadBalancer();
+        shared = SharedConfig.EMPTY;
+
+        assertThat(serves()).isTrue();
+    }
+
+    @Test
+    void aDocumentThatAPeerHasLostClosesOnlyALoadBalancerThatLacksItToo() {
+        servesWithDocument(ALLOW, 2);
+        shared = SharedConfig.EMPTY;
+        serves();
+        continueOnASecondLoadBalancer();
+
+        assertThat(serves()).isFalse();
+        assertThat(servesWithDocument(ALLOW, 2)).isTrue();
+        assertThat(servesWithDocument(OPEN, 3, 2L)).isTrue();
+    }
+
+    @Test
+    void aFileThatAPeerHasLostStillBindsALoadBalancerWithoutFilters() {
+        servesWithFile("a", ALLOW, 1);
+        servesWithFile("b", OPEN, 2);
+        continueOnASecondLoadBalancer();
+
+        assertThat(serves()).isFalse();
+        assertThat(servesWithFile("a", OTHER_ALLOW, 1)).isTrue();
+        assertThat(check().differenceFrom("lb1")).isPresent();
+        assertThat(servesWithFile("a", ALLOW, 2)).isTrue();
+        assertThat(check().differenceFrom("lb1")).isEmpty();
+    }
+
+    @Test
+    void aProcessThatIsBeingReplacedIgnoresTheEntryOfItsSuccessor() {
+        servesWithFile("a", OPEN, 1);
+        FileDefaults before = own;
+        servesWithFile("a", ALLOW, 2);
+        table = List.of(own);
+        own = before;
+
+        assertThat(servesWithFile("a", OPEN, 1)).isTrue();
+    }
+
+    @Test
+    void theEntryOfAnEarlierBuildIsWithdrawnByAnyFileThatIsPresent() throws Exception {
+        own = Json.read(Json.parse("""
+                {"id": "id1", "machine": "lb1", "keys": ["'allow'"], "hashes": ["abc"], "stamp-millis": 9}
+                """), FileDefaults.class);
+
+        assertThat(serves()).isFalse();
+        assertThat(servesWithFile("a", OPEN, 1)).isTrue();
+    }
+}
