@@ -1,21 +1,17 @@
 package io.scrimplb.app.routing;
 
-import java.util.concurrent.CompletableFuture;
-import io.scrimplb.app.platform.peers.Replication;
-import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.cluster.ClusterIdentity;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -24,7 +20,7 @@ import io.scrimplb.app.routing.planner.FileDefaults;
 import io.scrimplb.app.routing.registry.Registry;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
 
 /** Saves and shares the {@link FileDefaults} of all load balancers, and makes this one unready if it lacks them. Thread-safe. */
@@ -64,8 +60,7 @@ public final class FileDefaultsTable implements Feature {
         this.control = control;
         this.registry = registry;
         SavedState file = files.file(
-                FILE,
-                "after a restart, applications might be served without the filters for all applications");
+                FILE, "after a restart, applications might be served without the filters for all applications");
         this.storage =
                 new MapStorage<>(DEFINITION, BinaryOperator.maxBy(FileDefaults.OLDEST_FIRST), file, 2 * MAX_ENTRIES);
         storage.keepNewest(entry -> true, FileDefaults::updatedMillis, entry -> 1, MAX_ENTRIES);
@@ -80,7 +75,8 @@ public final class FileDefaultsTable implements Feature {
     @Override
     public void open(FeatureContext context) {
         storage.load();
-        registry.setOwnDefaults(storage.get(id).orElse(FileDefaults.none(id, machine)).withMachine(machine));
+        registry.setOwnDefaults(
+                storage.get(id).orElse(FileDefaults.none(id, machine)).withMachine(machine));
         registry.setAllDefaults(storage.values());
         registry.onDefaultsChanged(entry -> worker.execute(() -> {
             storage.merge(List.of(entry));

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.MapStorage;
@@ -10,6 +9,7 @@ import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.routing;
 
-import java.util.Optional;
 import io.scrimplb.app.platform.peers.Replication;
-import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.registry.Registry;
@@ -14,6 +13,7 @@ import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,13 +36,14 @@ public final class PlacementAnswers implements MembershipEvents {
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
     private final GuardTable guards;
-private final FileDefaultsTable defaults;
+    private final FileDefaultsTable defaults;
     private final BiConsumer<String, Placement> answers;
 
     /** @param answers sends an answer to the member with the given ID; must not block */
-    public PlacementAnswers(ControlLoop control, GuardTable guards, FileDefaultsTable defaults, BiConsumer<String, Placement> answers) {
+    public PlacementAnswers(
+            ControlLoop control, GuardTable guards, FileDefaultsTable defaults, BiConsumer<String, Placement> answers) {
         this.guards = guards;
-this.defaults = defaults;
+        this.defaults = defaults;
         this.control = control;
         this.answers = answers;
     }
@@ -85,7 +86,8 @@ this.defaults = defaults;
             waiting.remove(member.id());
             return;
         }
-        CompletableFuture<Placement> stored = reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
+        CompletableFuture<Placement> stored =
+                reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
         var unused = stored.whenComplete((answer, failure) -> {
             waiting.remove(member.id());
             answers.accept(
@@ -97,13 +99,15 @@ this.defaults = defaults;
     }
 
     private Optional<CompletableFuture<Placement>> reopenDefaults(Registry registry, Member member, Inquiry inquiry) {
-        if (inquiry.question() == Inquiry.Question.REMOVING || !inquiry.subject().equals(DefaultsCheck.SUBJECT)) {
+        if (inquiry.question() == Inquiry.Question.REMOVING
+                || !inquiry.subject().equals(DefaultsCheck.SUBJECT)) {
             return Optional.empty();
         }
         return registry.defaultsReopening(member).map(reopening -> {
             List<String> notes = List.of(reopening.effect());
             return inquiry.question() == Inquiry.Question.CLOSED
-                    ? CompletableFuture.completedFuture(new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
+                    ? CompletableFuture.completedFuture(
+                            new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
                     : defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
         });
     }

@@ -1,7 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.routing.FileDefaultsTable;
-import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -18,6 +16,8 @@ import io.scrimplb.app.platform.process.state.Restoration;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
+import io.scrimplb.app.routing.FileDefaultsTable;
+import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
@@ -188,7 +188,7 @@ record BackupCommands(CommandContext context) {
                     context.out()
                             .println(
                                     "Start the load balancer or backend now. Revocations found on this disk were kept,"
-+ " and routes that you protected after the backup stay closed."
+                                            + " and routes that you protected after the backup stay closed."
                                             + " If the disk is new, repeat the 'scrimp revoke' commands that you ran after the backup.");
                 }
                 return ExitCode.OK;
@@ -203,8 +203,11 @@ record BackupCommands(CommandContext context) {
         if (used.isPresent()) {
             throw new CommandFailure("a process is using " + used.get() + "; " + Installation.CURRENT.stopAdvice());
         }
-        List<MergedFiles> merged =
-                new ArrayList<>(List.of(ClusterIdentity.mergedOnRestore(), CredentialStore.mergedOnRestore(), GuardTable.mergedOnRestore(), FileDefaultsTable.mergedOnRestore()));
+        List<MergedFiles> merged = new ArrayList<>(List.of(
+                ClusterIdentity.mergedOnRestore(),
+                CredentialStore.mergedOnRestore(),
+                GuardTable.mergedOnRestore(),
+                FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
     }

@@ -1,8 +1,7 @@
 package io.scrimplb.app.it.access;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,6 +13,7 @@ import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -152,7 +152,9 @@ class UnknownProtectionIT {
 
     @Test
     void aContainerThatCannotBeAddedLeavesNoClosedRoute() throws Exception {
-        members.config("lb1").withObject("/load-balancer-config/docker").put("socket", "unix:" + containers.socket("lb1"));
+        members.config("lb1")
+                .withObject("/load-balancer-config/docker")
+                .put("socket", "unix:" + containers.socket("lb1"));
         members.start("lb1");
         members.invite("lb2", "lb1");
         members.start("lb2");
@@ -167,8 +169,10 @@ class UnknownProtectionIT {
         }
 
         for (String balancer : List.of("lb1", "lb2")) {
-            Waiting.promptly("blog is gone", () -> members.status(balancer).path("applications").isEmpty());
-            assertThat(members.call(balancer, "GET", "closed-routes", "").toString()).doesNotContain("a.test");
+            Waiting.promptly(
+                    "blog is gone",
+                    () -> members.status(balancer).path("applications").isEmpty());
+            assertThat(members.call(balancer, "GET", "closed-routes", "")).doesNotContain("a.test");
         }
     }
 

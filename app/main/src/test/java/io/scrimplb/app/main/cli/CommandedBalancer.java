@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import java.util.HashMap;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +45,9 @@ final class CommandedBalancer implements AutoCloseable {
     private final HttpServer origin;
     private final int port = RefusingAddress.portForLater();
     private LoadBalancer balancer;
+
+    /** The variables of {@link #restartWith}, with which commands then find the process. */
+    private final Map<String, String> environment = new HashMap<>();
 
     CommandedBalancer(Path directory) throws Exception {
         this.directory = directory;
@@ -89,16 +92,24 @@ final class CommandedBalancer implements AutoCloseable {
     /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
     void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
         stop();
-        Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
+        environment.clear();
+        environment.putAll(TestTimeouts.ENVIRONMENT);
         environment.putAll(variables);
         environment.putAll(Map.of(
-                "SCRIMP_BIND_ADDRESS", "127.0.0.1",
-                "SCRIMP_PORT", "0",
-                "SCRIMP_ADMIN_ADDRESS", "127.0.0.1:0",
-                "SCRIMP_ADMIN_TOKEN", ADMIN_TOKEN,
-                "SCRIMP_CLUSTER_SECRET", SECRET,
-                "SCRIMP_STATE_DIR", directory.resolve("state").toString(),
-                "SCRIMP_APPLICATION_CONFIG_DIR", directory.resolve("apps.d").toString()));
+                "SCRIMP_BIND_ADDRESS",
+                "127.0.0.1",
+                "SCRIMP_PORT",
+                "0",
+                "SCRIMP_ADMIN_ADDRESS",
+                "127.0.0.1:0",
+                "SCRIMP_ADMIN_TOKEN",
+                ADMIN_TOKEN,
+                "SCRIMP_CLUSTER_SECRET",
+                SECRET,
+                "SCRIMP_STATE_DIR",
+                directory.resolve("state").toString(),
+                "SCRIMP_APPLICATION_CONFIG_DIR",
+                directory.resolve("apps.d").toString()));
         var request = new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
         balancer = LoadBalancer.start(
                 new ConfigLoader(ScrimpModules.schema(), environment, searchPath).load(request),
@@ -116,7 +127,7 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** Runs a command that must succeed, and returns its standard output. */
     String command(String... line) {
-        String[] flags = line[0].equals("restore")
+        String[] flags = line[0].equals("restore") || !environment.isEmpty()
                 ? new String[0]
                 : new String[] {"-c", directory.resolve("lb.yaml").toString()};
         var text = new StringWriter();
@@ -124,7 +135,7 @@ final class CommandedBalancer implements AutoCloseable {
         var out = new PrintWriter(text, true);
         int code = new ScrimpProgram(
                         new DefaultRoleRunner(out),
-                        Map.of(),
+                        environment,
                         List.of(),
                         out,
                         new PrintWriter(errors, true),

@@ -1,25 +1,27 @@
 package io.scrimplb.app.main.cli;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.AfterEach;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.util.Map;
-import java.util.List;
-import java.nio.file.attribute.FileTime;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.net.ServerSocket;
-import java.net.InetAddress;
-import io.scrimplb.testing.RefusingAddress;
+import static org.awaitility.Awaitility.await;
+
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /** A source that is missing, damaged or older withdraws no protection, and a source that is present does. */
 @Tag(Part.SLOW)
 class LostProtectionTest {
@@ -134,7 +136,8 @@ class LostProtectionTest {
         String[] variable = assignment.split("=", 2);
         Files.writeString(file, "{}");
         assertThat(restart(Map.of(variable[0], variable[1]))).isEqualTo(403);
-        assertThat(restart(Map.of(variable[0], variable[1].replace("192.0.2", "127.0.0")))).isEqualTo(200);
+        assertThat(restart(Map.of(variable[0], variable[1].replace("192.0.2", "127.0.0"))))
+                .isEqualTo(200);
 
         assertThat(restart()).isEqualTo(503);
         assertThat(get("status")).contains(variable[0]);
@@ -144,7 +147,8 @@ class LostProtectionTest {
     @Test
     void aPasswordThatTheFileTakesFromAVariableIsRemovedInTheFile() throws Exception {
         Files.writeString(file, "{\"password\": \"${USERS}\"}");
-        assertThat(restart(Map.of("USERS", "anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP."))).isEqualTo(401);
+        assertThat(restart(Map.of("USERS", "anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.")))
+                .isEqualTo(401);
 
         Files.writeString(file, "{}");
 
@@ -202,7 +206,8 @@ class LostProtectionTest {
     @ValueSource(booleans = {true, false})
     void aDefinitionLosesTheFiltersOfTheEntryThatItReplacesOnlyIfTheFileIsPresent(boolean document) throws Exception {
         balancer.command("remove", "site");
-        String keys = "\"name\": \"b\", \"domains\": \"a.test\", \"address\": \"127.0.0.1:" + balancer.originPort() + '"';
+        String keys =
+                "\"name\": \"b\", \"domains\": \"a.test\", \"address\": \"127.0.0.1:" + balancer.originPort() + '"';
         Files.writeString(file, "{\"static-backends\": [{" + keys + ", \"allow\": \"192.0.2.1\"}]}");
         Map<String, String> variables = document ? Map.of() : Map.of("SCRIMP_STATIC_BACKENDS", "[{" + keys + "}]");
         if (document) {
@@ -226,7 +231,8 @@ class LostProtectionTest {
         restart();
 
         try (var taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            assertThat(addProtected(taken.getLocalPort(), "old.test,new.test,*.new.test")).isEqualTo(409);
+            assertThat(addProtected(taken.getLocalPort(), "old.test,new.test,*.new.test"))
+                    .isEqualTo(409);
         }
 
         assertThat(get("closed-routes")).contains("old.test").doesNotContain("new.test");
@@ -236,6 +242,7 @@ class LostProtectionTest {
         String body = """
                 {"application": "new=%d,%s", "settings": {"allow": "192.0.2.1", "listen-port": %d}}
                 """.formatted(balancer.originPort(), domains, listenPort);
-        return balancer.send(CommandedBalancer.ADMIN_TOKEN, "POST", "local-applications", body).status();
+        return balancer.send(CommandedBalancer.ADMIN_TOKEN, "POST", "local-applications", body)
+                .status();
     }
 }

@@ -1,9 +1,11 @@
 package io.scrimplb.app.model.application;
 
-import java.util.stream.Stream;
-import java.util.List;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.List;
+import java.util.stream.Stream;
+
 /**
  * Where and when an application was defined.
  *
@@ -14,7 +16,10 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
  * @param protectedBy the settings outside this source that have added access filters to the definition
  * @param consulted the settings outside this source that were present, whether or not they added anything
  */
-public record Origin(Kind kind, String id, long timeMillis,
+public record Origin(
+        Kind kind,
+        String id,
+        long timeMillis,
         @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
         @JsonInclude(NON_EMPTY) List<OuterSetting> consulted) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
@@ -49,8 +54,14 @@ public record Origin(Kind kind, String id, long timeMillis,
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */
     public Origin withConsulted(OuterSetting setting, boolean protects) {
-        return new Origin(kind, id, timeMillis,
-                protects ? Stream.concat(protectedBy.stream(), Stream.of(setting)).toList() : protectedBy,
+        return new Origin(
+                kind,
+                id,
+                timeMillis,
+                protects
+                        ? Stream.concat(protectedBy.stream(), Stream.of(setting))
+                                .toList()
+                        : protectedBy,
                 Stream.concat(consulted.stream(), Stream.of(setting)).toList());
     }
 }

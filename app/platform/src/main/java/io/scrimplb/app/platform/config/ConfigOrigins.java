@@ -1,20 +1,21 @@
 package io.scrimplb.app.platform.config;
 
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.Map;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Origin.OuterSetting;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.nio.file.Path;
-import io.scrimplb.app.platform.config.file.FileStamp;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
-import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.application.Origin.OuterSetting;
-import io.scrimplb.app.model.application.Origin;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
 /** Tells whether the file, a variable or a flag has set a part of the merged configuration, and when. May block. */
 final class ConfigOrigins {
     private static final long STARTED_MILLIS = System.currentTimeMillis();
@@ -26,11 +27,13 @@ final class ConfigOrigins {
         Origin origin = application.origin() instanceof ValueOrigin.InFile place
                 ? ofFile(Origin.Kind.CONFIGURATION, place)
                 : new Origin(Origin.Kind.CONFIGURATION, application.origin().toString(), STARTED_MILLIS);
-        if (!(root.origin() instanceof ValueOrigin.InFile file) || file.file().equals(sourceName(application.origin()))) {
+        if (!(root.origin() instanceof ValueOrigin.InFile file)
+                || file.file().equals(sourceName(application.origin()))) {
             return origin;
         }
         SettingsLayer inherited = setBy(file.file(), SettingsSchema.toLayer(application));
-        return origin.withConsulted(OuterSetting.CONFIGURATION_FILE, !inherited.accessHashes().isEmpty());
+        return origin.withConsulted(
+                OuterSetting.CONFIGURATION_FILE, !inherited.accessHashes().isEmpty());
     }
 
     /** Returns the settings for all applications, with the source of each filter. */
@@ -59,7 +62,9 @@ final class ConfigOrigins {
     }
 
     private static String sourceName(SettingsLayer.Filter filter) {
-        return sourceName(Objects.requireNonNull(filter.written().entries().get(filter.kind())).value().origin());
+        return sourceName(Objects.requireNonNull(filter.written().entries().get(filter.kind()))
+                .value()
+                .origin());
     }
 
     /** The JSON in a variable has positions too, and the variable takes the place of the file name. */

@@ -12,7 +12,6 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ProxyNetworks;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.TimeoutSchema;
@@ -211,10 +210,11 @@ public final class LoadBalancerSchema {
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
-                        .flatMap(backend ->
-                                staticBackend(
-                                        backend, ScrimpSchema.operatorDirs(values), ConfigOrigins.ofApplication(backend, values))
-                                        .stream())
+                        .flatMap(backend -> staticBackend(
+                                backend,
+                                ScrimpSchema.operatorDirs(values),
+                                ConfigOrigins.ofApplication(backend, values))
+                                .stream())
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),

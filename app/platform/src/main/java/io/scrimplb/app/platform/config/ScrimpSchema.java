@@ -1,9 +1,7 @@
 package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
@@ -14,7 +12,6 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
 import io.scrimplb.app.platform.config.application.SleepSchema;
-import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Invitation;
@@ -256,7 +253,8 @@ public final class ScrimpSchema {
                         loadBalancer.timeouts().drain(),
                         root.need(APPLICATIONS).stream()
                                 .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream()
-                                        .map(application -> application.withOrigin(ConfigOrigins.ofApplication(values, root))))
+                                        .map(application ->
+                                                application.withOrigin(ConfigOrigins.ofApplication(values, root))))
                                 .toList(),
                         root.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));

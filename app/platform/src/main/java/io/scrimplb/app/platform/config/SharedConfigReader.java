@@ -97,7 +97,7 @@ public final class SharedConfigReader {
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
-defaultsLineage = config.defaultsLineage();
+        defaultsLineage = config.defaultsLineage();
         acmeEmail = config.acmeEmail();
     }
 
@@ -134,7 +134,7 @@ defaultsLineage = config.defaultsLineage();
                 staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
-defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
+                defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
             }
             default -> {
@@ -178,7 +178,8 @@ defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage),
+                new SharedConfig(
+                        defaults, applications, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

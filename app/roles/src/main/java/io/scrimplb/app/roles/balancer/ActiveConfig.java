@@ -1,10 +1,10 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.model.application.Origin.OuterSetting;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -236,7 +236,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     private static Application withFileConsulted(Application document, Application merged) {
-        boolean inherits = !merged.options().settings().accessHash().equals(document.options().settings().accessHash());
+        boolean inherits = !merged.options()
+                .settings()
+                .accessHash()
+                .equals(document.options().settings().accessHash());
         return merged.withOrigin(merged.origin().withConsulted(OuterSetting.CONFIGURATION_FILE, inherits));
     }
 

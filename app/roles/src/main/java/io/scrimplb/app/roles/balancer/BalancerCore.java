@@ -1,6 +1,5 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.admin.AdminServer;
@@ -39,6 +38,7 @@ import io.scrimplb.app.platform.store.credentials.CredentialProblems;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
@@ -284,7 +284,10 @@ public final class BalancerCore {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
         var answers = new PlacementAnswers(
-                control, guards, defaults, (member, placement) -> cluster.joined().answer(member, placement));
+                control,
+                guards,
+                defaults,
+                (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),

@@ -375,7 +375,9 @@ final class Admission {
                     ProtectionText.summary(guarded.filters()),
                     application.isContainer() && Guards.refuseByDefault(guarded.filters()),
                     definition.identity(),
-                    definition.timeMillis(), branch == null ? guarded.accessHashes() : List.of(), application.origin().protectedBy()));
+                    definition.timeMillis(),
+                    branch == null ? guarded.accessHashes() : List.of(),
+                    application.origin().protectedBy()));
         }
         if (!override.accessHash().isEmpty()) {
             protections.add(new Guard.Protection(
@@ -384,7 +386,9 @@ final class Admission {
                     ProtectionText.summary(override.filters()),
                     false,
                     name,
-                    settings.policy().shared().overrideMillis(name), override.accessHashes(), List.of()));
+                    settings.policy().shared().overrideMillis(name),
+                    override.accessHashes(),
+                    List.of()));
         }
         return protections;
     }

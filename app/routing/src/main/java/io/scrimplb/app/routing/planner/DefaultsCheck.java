@@ -1,24 +1,26 @@
 package io.scrimplb.app.routing.planner;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.Set;
-import java.util.Optional;
-import java.util.List;
-import java.util.Collections;
-import java.util.Collection;
-import java.time.Instant;
-import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.platform.config.settings.Lineage;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
-import io.scrimplb.app.model.problem.Problem;
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-import io.scrimplb.app.model.application.Origin;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Compares the access filters for all applications with those that were {@linkplain FileDefaults recorded}. As with a
  * {@link Guard}, only a source that is present can withdraw its filters. They are recorded once for each load balancer,
@@ -54,20 +56,30 @@ public final class DefaultsCheck {
      * @param table the entries of all load balancers. One with our ID is ignored, because it may come from a process that
      *     is replacing this one and has read a newer file
      */
-    public DefaultsCheck(FileDefaults own, Collection<FileDefaults> table, ApplicationDefaults defaults, SharedConfig shared) {
+    public DefaultsCheck(
+            FileDefaults own, Collection<FileDefaults> table, ApplicationDefaults defaults, SharedConfig shared) {
         this.own = own;
-        this.others = table.stream().filter(entry -> !entry.id().equals(own.id())).sorted(FileDefaults.OLDEST_FIRST).toList();
+        this.others = table.stream()
+                .filter(entry -> !entry.id().equals(own.id()))
+                .sorted(FileDefaults.OLDEST_FIRST)
+                .toList();
         this.localHashes = defaults.fileAccessHashes();
         this.sharedHashes = shared.defaults().layer().accessHashes();
         this.lineage = shared.defaultsLineage();
-        var document = new FilterSource(new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()), shared.defaults().layer());
-        this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document)).toList();
-        this.lost = own.places().stream().filter(this::isLost).map(Place::asLost).toList();
+        var document = new FilterSource(
+                new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()),
+                shared.defaults().layer());
+        this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document))
+                .toList();
+        this.lost =
+                own.places().stream().filter(this::isLost).map(Place::asLost).toList();
     }
 
     private boolean isLost(Place recorded) {
         return !isInForce(recorded)
-                && sources.stream().noneMatch(source -> withdraws(source.origin(), recorded.origin()) || replaces(source, recorded));
+                && sources.stream()
+                        .noneMatch(
+                                source -> withdraws(source.origin(), recorded.origin()) || replaces(source, recorded));
     }
 
     private boolean isInForce(Place place) {
@@ -93,7 +105,8 @@ public final class DefaultsCheck {
     /** A load balancer that was away for many edits no longer finds its last revision among the ancestors. */
     private boolean hasLeftHistory(long stampMillis) {
         return lineage.ancestors()
-                .filter(stamps -> stamps.size() >= EmbeddedFiles.MAX_REVISIONS - 1 && Collections.min(stamps) > stampMillis)
+                .filter(stamps ->
+                        stamps.size() >= EmbeddedFiles.MAX_REVISIONS - 1 && Collections.min(stamps) > stampMillis)
                 .isPresent();
     }
 
@@ -102,19 +115,24 @@ public final class DefaultsCheck {
      * another source has had all along replaces nothing.
      */
     private boolean replaces(FilterSource source, Place recorded) {
-        String id = source.origin().id();
-        boolean wasAlongside = !id.equals(recorded.origin().id())
-                && own.places().stream().anyMatch(place -> place.origin().id().equals(id));
+        boolean wasAlongside = isRecorded(source.origin()) && !source.origin().id().equals(recorded.origin().id());
         SettingsLayer added = source.settings()
-                .withFilters(filter -> own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
+                .withFilters(filter ->
+                        own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
         return !wasAlongside
                 && source.origin().timeMillis() > recorded.origin().timeMillis()
                 && Guards.refuseByDefault(added.filters());
     }
 
+    private boolean isRecorded(Origin source) {
+        return own.places().stream().anyMatch(place -> place.origin().id().equals(source.id()));
+    }
+
     /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
     public FileDefaults entry(Instant now) {
-        List<Place> places = Stream.concat(presentPlaces().stream(), lost.stream()).toList();
+        // A file that was read by mistake must not be missed in turn when the right one is back.
+        Stream<Place> applied = presentPlaces().stream().filter(place -> lost.isEmpty() || isRecorded(place.origin()));
+        List<Place> places = Stream.concat(applied, lost.stream()).toList();
         List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
         boolean sameHashes = hashes.equals(own.hashes());
         if (sameHashes && places.equals(own.places())) {
@@ -126,7 +144,11 @@ public final class DefaultsCheck {
 
     private List<Place> presentPlaces() {
         return sources.stream()
-                .map(source -> new Place(source.origin(), source.settings().accessHashes(), ProtectionText.summary(source.settings().filters()), false))
+                .map(source -> new Place(
+                        source.origin(),
+                        source.settings().accessHashes(),
+                        ProtectionText.summary(source.settings().filters()),
+                        false))
                 .filter(place -> !place.hashes().isEmpty())
                 .toList();
     }
@@ -153,7 +175,8 @@ public final class DefaultsCheck {
     }
 
     private List<Place> missing() {
-        Stream<Place> ofOthers = FileDefaults.binding(all(), own.id()).stream().flatMap(other -> missingOf(other).stream());
+        Stream<Place> ofOthers =
+                FileDefaults.binding(all(), own.id()).stream().flatMap(other -> missingOf(other).stream());
         return Stream.concat(lost.stream(), ofOthers).toList();
     }
 
@@ -170,9 +193,13 @@ public final class DefaultsCheck {
         for (FileDefaults other : FileDefaults.binding(all(), own.id())) {
             List<Place> places = missingOf(other);
             if (!places.isEmpty()) {
-                return Optional.of(places.stream().anyMatch(Place::isShared)
-                        ? lossOf(places)
-                        : RoutingProblem.DEFAULT_FILTERS_MISSING.about(own.machine(), arg("other", other.machine()), arg("filters", describe(places))));
+                return Optional.of(
+                        places.stream().anyMatch(Place::isShared)
+                                ? lossOf(places)
+                                : RoutingProblem.DEFAULT_FILTERS_MISSING.about(
+                                        own.machine(),
+                                        arg("other", other.machine()),
+                                        arg("filters", describe(places))));
             }
         }
         return Optional.empty();
@@ -187,9 +214,13 @@ public final class DefaultsCheck {
         return others.stream()
                 .filter(other -> other.machine().equals(machine) && other.stampMillis() > 0)
                 .max(FileDefaults.OLDEST_FIRST)
-                .filter(other -> missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
+                .filter(other ->
+                        missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
                 .map(other -> RoutingProblem.DEFAULT_FILTERS_DIFFER.about(
-                        machine, arg("theirs", describe(other.places())), arg("other", own.machine()), arg("ours", describe(own.places()))));
+                        machine,
+                        arg("theirs", describe(other.places())),
+                        arg("other", own.machine()),
+                        arg("ours", describe(own.places()))));
     }
 
     /** Returns empty if no filters are missing. */
@@ -205,6 +236,9 @@ public final class DefaultsCheck {
     }
 
     private static String describe(List<Place> places) {
-        return places.isEmpty() ? "none" : Findings.listed(places.stream().map(Place::description).distinct().toList());
+        return places.isEmpty()
+                ? "none"
+                : Findings.listed(
+                        places.stream().map(Place::description).distinct().toList());
     }
 }

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.io.UntrustedText;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.io.UntrustedText;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -21,7 +21,12 @@ import java.util.List;
  * @param places the filters by source, including the shared configuration
  * @param updatedMillis when anything in this record last changed
  */
-public record FileDefaults(String id, String machine, List<String> hashes, long stampMillis, List<Place> places,
+public record FileDefaults(
+        String id,
+        String machine,
+        List<String> hashes,
+        long stampMillis,
+        List<Place> places,
         @JsonInclude(NON_DEFAULT) long updatedMillis) {
 
     /**

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.application.Origin.OuterSetting;
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.Route;
 import java.util.Comparator;
 import java.util.List;
@@ -71,7 +71,9 @@ public record Guard(
         static final int MAX_FILTERS = 8;
 
         public Protection {
-            filters = filters.size() > MAX_FILTERS ? List.of() : filters.stream().distinct().sorted().toList();
+            filters = filters.size() > MAX_FILTERS
+                    ? List.of()
+                    : filters.stream().distinct().sorted().toList();
         }
 
         /** Returns whether every filter of {@code other} is known to be among these filters. */

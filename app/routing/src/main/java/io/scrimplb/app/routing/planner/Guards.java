@@ -231,9 +231,11 @@ final class Guards {
         }
         // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
         // password of its override, only because it has always had an allow list.
-        boolean isNew = !(sameSource && required.includes(offered)) &&
-                entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
-        return later && ((sameSource && supersedes(candidate, entry, required)) || (isNew && restrictsEveryRequest(candidate)));
+        boolean isNew = !(sameSource && required.includes(offered))
+                && entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
+        return later
+                && ((sameSource && supersedes(candidate, entry, required))
+                        || (isNew && restrictsEveryRequest(candidate)));
     }
 
     /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */

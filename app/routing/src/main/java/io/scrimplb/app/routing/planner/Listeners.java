@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import java.util.function.Predicate;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.AuthSpec;
@@ -43,6 +42,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Turns assigned routes into the proxy's listeners and route tables, sorted by port, host and path. */
@@ -338,7 +338,8 @@ final class Listeners {
                             .of(arg("domain", domain))
                             .withCause(whyHttpsIsOff())));
         }
-        upstreams.replaceAll(upstream -> lacksProtection.test(upstream.name()) ? upstream.withOnly(List.of(UNKNOWN_PROTECTION)) : upstream);
+        upstreams.replaceAll(upstream ->
+                lacksProtection.test(upstream.name()) ? upstream.withOnly(List.of(UNKNOWN_PROTECTION)) : upstream);
         assignment.closed().keySet().stream()
                 .map(this::closedUpstream)
                 .distinct()

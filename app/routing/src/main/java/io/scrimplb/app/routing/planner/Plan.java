@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
@@ -96,7 +96,8 @@ public final class Plan {
         ApplicationDefaults defaults = settings.policy().claims().defaults();
         return !settings.missingDefaults().isEmpty()
                 && !application(name)
-                        .map(application -> defaults.accessHashes(application.first().application()))
+                        .map(application ->
+                                defaults.accessHashes(application.first().application()))
                         .orElse(List.of())
                         .containsAll(settings.missingDefaults());
     }

@@ -19,4 +19,5 @@ public record PlanSettings(
         TlsMaterial material,
         Set<String> ownCluster,
         Set<InetSocketAddress> unreachable,
-        boolean knowsProtection, Set<String> missingDefaults) {}
+        boolean knowsProtection,
+        Set<String> missingDefaults) {}

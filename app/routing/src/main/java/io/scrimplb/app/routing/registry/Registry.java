@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
@@ -11,6 +9,8 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.planner.FileDefaults;
@@ -137,7 +137,7 @@ public final class Registry {
         Instant start = clock.instant();
         long startNanos = nanoTime.getAsLong();
         this.machine = machine;
-this.ownDefaults = FileDefaults.none("", machine);
+        this.ownDefaults = FileDefaults.none("", machine);
         this.policy = policy;
         this.clock = clock;
         this.monotonicClock = () -> start.plusNanos(nanoTime.getAsLong() - startNanos);
@@ -189,7 +189,13 @@ this.ownDefaults = FileDefaults.none("", machine);
                 .map(known -> Branch.nameOf(known.member()))
                 .collect(Collectors.toSet());
         var settings = new PlanSettings(
-                policy, addresses, material, ownCluster, Set.copyOf(unreachable), caughtUp, checkDefaults().missingHashes());
+                policy,
+                addresses,
+                material,
+                ownCluster,
+                Set.copyOf(unreachable),
+                caughtUp,
+                checkDefaults().missingHashes());
         Instant now = clock.instant();
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
     }
@@ -235,7 +241,7 @@ this.ownDefaults = FileDefaults.none("", machine);
         Map<String, Boolean> needed = current.neededAbsentMembers();
         List<MemberStatus> shown = new ArrayList<>();
         List<Problem> problems = new ArrayList<>(current.problems());
-problems.addAll(problemsOfDefaults(current));
+        problems.addAll(problemsOfDefaults(current));
         for (KnownMember known :
                 members.all().sorted(Comparator.comparing(KnownMember::handle)).toList()) {
             problems.addAll(known.refusals());
@@ -554,7 +560,9 @@ problems.addAll(problemsOfDefaults(current));
 
     /** Answers {@code scrimp reopen defaults}. Returns empty unless this load balancer itself asks and lacks filters. */
     public Optional<DefaultsCheck.Reopening> defaultsReopening(Member member) {
-        return members.find(member).filter(KnownMember::isSelf).flatMap(self -> checkDefaults().reopening(clock.instant()));
+        return members.find(member)
+                .filter(KnownMember::isSelf)
+                .flatMap(self -> checkDefaults().reopening(clock.instant()));
     }
 
     /** Sets whether this load balancer has ever had the shared state of its cluster. If not, all routes are closed. */
@@ -596,7 +604,7 @@ problems.addAll(problemsOfDefaults(current));
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
             Plan trial = planWith(wanted, answer);
-List<String> obstacles = answer.obstacles(wanted, trial);
+            List<String> obstacles = answer.obstacles(wanted, trial);
             return new Placement(
                     inquiry.number(),
                     obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
@@ -615,7 +623,8 @@ List<String> obstacles = answer.obstacles(wanted, trial);
                 ? wanted.origin()
                 : replaced.get(0).application().origin();
         Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
-                .withOrigin(new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE, List.of(), origin.consulted()));
+                .withOrigin(
+                        new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE, List.of(), origin.consulted()));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);

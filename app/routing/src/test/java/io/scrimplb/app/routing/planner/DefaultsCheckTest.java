@@ -1,24 +1,26 @@
 package io.scrimplb.app.routing.planner;
 
-import org.junit.jupiter.api.Test;
-import java.util.stream.LongStream;
-import java.util.Set;
-import java.util.Optional;
-import java.util.List;
-import java.time.Instant;
-import io.scrimplb.app.platform.config.TestSettings;
+import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.OPEN;
+import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.SharedConfigReader;
-import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.io.Json;
-import io.scrimplb.app.model.application.Origin;
-import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
-import static io.scrimplb.app.routing.registry.Definitions.OPEN;
-import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
 /** Which changes withdraw the access filters for all applications, especially with a second load balancer. */
 class DefaultsCheckTest {
     private static final Instant NOW = Instant.ofEpochMilli(1_000);
@@ -42,7 +44,8 @@ class DefaultsCheckTest {
 
     private boolean servesWithFile(String path, String json, long time) {
         SettingsLayer settings = TestSettings.of(json);
-        local = new ApplicationDefaults(settings, List.of(new FilterSource(new Origin(Origin.Kind.FILE, path, time), settings)));
+        local = new ApplicationDefaults(
+                settings, List.of(new FilterSource(new Origin(Origin.Kind.FILE, path, time), settings)));
         return serves();
     }
 
@@ -65,6 +68,7 @@ class DefaultsCheckTest {
 
         assertThat(servesWithFile("b", OTHER_ALLOW, 4)).isFalse();
         assertThat(servesWithFile("a", OPEN, 4)).isFalse();
+assertThat(servesWithFile("a", ALLOW, 5)).isTrue();
         assertThat(servesWithFile("b", OTHER_ALLOW, 6)).isTrue();
     }
 
@@ -83,7 +87,8 @@ class DefaultsCheckTest {
         servesWithDocument(ALLOW, 2, 1L);
 
         assertThat(servesWithDocument(OPEN, 3, 1L)).isFalse();
-        assertThat(servesWithDocument(OPEN, 20, LongStream.range(11, 20).boxed().toArray(Long[]::new))).isTrue();
+        assertThat(servesWithDocument(OPEN, 20, LongStream.range(11, 20).boxed().toArray(Long[]::new)))
+                .isTrue();
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.io.Json;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -20,6 +19,7 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -234,7 +234,8 @@ class GuardsTest {
         assertThat(run("one", plain.withOrigin(constrained))).isEqualTo("admin protected");
 
         assertThat(run("one", container("admin", URL, OPEN, 2))).isEqualTo("503");
-        assertThat(run("one", container("admin", URL, "{\"filters\": [{\"deny\": \"10.0.0.1\"}]}", 3))).isEqualTo("503");
+        assertThat(run("one", container("admin", URL, "{\"filters\": [{\"deny\": \"10.0.0.1\"}]}", 3)))
+                .isEqualTo("503");
         assertThat(cluster.problems().toString()).contains("docker.constraint");
         assertThat(followHint()).isEqualTo("admin open");
     }

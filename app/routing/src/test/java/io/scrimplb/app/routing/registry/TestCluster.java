@@ -337,7 +337,8 @@ public final class TestCluster {
                 config.members(),
                 config.staticBackends(),
                 config.acmeEmail(),
-                lineages, Lineage.linear(stamp)));
+                lineages,
+                Lineage.linear(stamp)));
         registry.setPolicy(policyInForce);
     }
 

@@ -422,7 +422,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 var unused = askAll(Inquiry.Question.REOPENING, url);
             }
         } catch (RefusedException e) {
-            throw new RefusedException(refusal.getMessage() + " (the change was undone, but may have left a closed route; see 'scrimp status' on a load balancer)");
+            throw new RefusedException(
+                    refusal.getMessage()
+                            + " (the change was undone, but may have left a closed route; see 'scrimp status' on a load balancer)");
         }
     }
 

@@ -52,13 +52,14 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
 
     /** Saves content that has passed {@link #check}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
-        List<String> newlyGuarded = changes.ask(Inquiry.Question.ADDING, parse(before.key(), content)).urls();
+        List<String> newlyGuarded = changes.ask(Inquiry.Question.ADDING, parse(before.key(), content))
+                .urls();
         String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
             return changes.ask(Inquiry.Question.SERVING, parse(before.key(), content));
         } catch (RefusedException e) {
             save(before.key(), Optional.of(before.content()), saved, author);
-changes.reopenAfterRefusal(newlyGuarded, e);
+            changes.reopenAfterRefusal(newlyGuarded, e);
             throw e;
         }
     }

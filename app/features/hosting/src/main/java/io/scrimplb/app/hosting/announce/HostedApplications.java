@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.announce;
 
-import io.scrimplb.app.hosting.containers.ContainerOrigins;
 import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.containers.ContainerOrigins;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.TraefikConfirmation;
 import io.scrimplb.app.hosting.deploy.Deploys;
@@ -74,7 +74,8 @@ public final class HostedApplications {
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config);
         if (files.isPresent()) {
-            docker = docker.map(settings -> ContainerOrigins.rememberPublicLabel(settings, files.get().path("")));
+            docker = docker.map(settings ->
+                    ContainerOrigins.rememberPublicLabel(settings, files.get().path("")));
         }
         this.containers = docker.map(settings -> {
             var confirmation = files.isPresent() && settings.readsTraefik()

@@ -33,7 +33,8 @@ public record DockerConfig(
         boolean traefikConfirmed,
         boolean traefikWildcards,
         Map<String, List<SettingsLayer.Filter>> middlewares,
-        Optional<Constraint> constraint, Optional<String> formerPublicLabel) {
+        Optional<Constraint> constraint,
+        Optional<String> formerPublicLabel) {
     /** A container gets {@code filters} unless it has {@code label} with exactly this value. */
     public record Constraint(String label, String value, List<SettingsLayer.Filter> filters) {}
 
@@ -64,8 +65,18 @@ public record DockerConfig(
     }
 
     public DockerConfig withFormerPublicLabel(String label) {
-        return new DockerConfig(enabled, socket, labels, trustImages, defaultDomain, entrypoints, traefikConfirmed,
-                traefikWildcards, middlewares, constraint, Optional.of(label));
+        return new DockerConfig(
+                enabled,
+                socket,
+                labels,
+                trustImages,
+                defaultDomain,
+                entrypoints,
+                traefikConfirmed,
+                traefikWildcards,
+                middlewares,
+                constraint,
+                Optional.of(label));
     }
 
     public boolean readsTraefik() {

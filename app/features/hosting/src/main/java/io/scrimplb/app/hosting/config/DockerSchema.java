@@ -174,7 +174,8 @@ public final class DockerSchema implements ConfigSection {
                 docker.need(TRAEFIK_CONFIRMED),
                 docker.need(TRAEFIK_WILDCARDS),
                 filtersByName(docker.need(MIDDLEWARES)),
-                docker.find(CONSTRAINT).map(DockerSchema::constraint), Optional.empty());
+                docker.find(CONSTRAINT).map(DockerSchema::constraint),
+                Optional.empty());
     }
 
     private static DockerConfig.Constraint constraint(Values values) {

@@ -1,16 +1,17 @@
 package io.scrimplb.app.hosting.containers;
 
-import org.slf4j.LoggerFactory;
-import java.util.Optional;
+import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Origin.OuterSetting;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.io.IoErrorText;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.io.IOException;
-import io.scrimplb.app.hosting.containers.engine.Container;
-import io.scrimplb.io.IoErrorText;
-import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.hosting.config.DockerConfig;
-import io.scrimplb.app.model.application.Origin.OuterSetting;
-import io.scrimplb.app.model.application.Origin;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+
 /**
  * Tells the load balancers where a container's definition comes from, and which of this machine's settings protect it.
  * They can then tell a lost setting from a removed label.
@@ -43,23 +44,30 @@ public final class ContainerOrigins {
     }
 
     static Origin of(Container container, ContainerLabels labels, DockerConfig config) {
-        var origin = new Origin(Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
-        boolean isPublic = publicLabel(config).filter(label -> hasLabel(container, label)).isPresent();
+        var origin = new Origin(
+                Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
+        boolean isPublic =
+                publicLabel(config).filter(label -> hasLabel(container, label)).isPresent();
         if (isPublic || config.constraint().isPresent()) {
             origin = origin.withConsulted(OuterSetting.DOCKER_CONSTRAINT, !isPublic);
         }
         if (!config.entrypoints().isEmpty()) {
-            origin = origin.withConsulted(OuterSetting.DOCKER_ENTRYPOINTS,
-                    labels.routers().stream().anyMatch(router -> router.middlewares().hasPrivateEntryPoint()));
+            origin = origin.withConsulted(
+                    OuterSetting.DOCKER_ENTRYPOINTS,
+                    labels.routers().stream()
+                            .anyMatch(router -> router.middlewares().hasPrivateEntryPoint()));
         }
         return origin;
     }
 
     private static Optional<String> publicLabel(DockerConfig config) {
-        return config.constraint().map(constraint -> constraint.label() + "=" + constraint.value()).or(config::formerPublicLabel);
+        return config.constraint()
+                .map(constraint -> constraint.label() + "=" + constraint.value())
+                .or(config::formerPublicLabel);
     }
 
     private static boolean hasLabel(Container container, String wanted) {
-        return container.labels().entrySet().stream().anyMatch(label -> wanted.equals(label.getKey() + "=" + label.getValue()));
+        return container.labels().entrySet().stream()
+                .anyMatch(label -> wanted.equals(label.getKey() + "=" + label.getValue()));
     }
 }

@@ -12,7 +12,6 @@ import io.scrimplb.app.hosting.containers.engine.Container.State;
 import io.scrimplb.app.hosting.containers.engine.Image;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.settings.ContainerDefaults;

@@ -86,7 +86,8 @@ public final class ScriptedEngine implements AutoCloseable {
                 false,
                 true,
                 Map.of(),
-                Optional.empty(), Optional.empty());
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Creates a watcher of this engine. Its clock stands still, and its timeouts never expire. */

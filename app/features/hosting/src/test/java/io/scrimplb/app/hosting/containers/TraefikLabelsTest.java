@@ -50,7 +50,8 @@ final class TraefikLabelsTest {
                         false,
                         true,
                         Map.of(),
-                        Optional.empty(), Optional.empty()),
+                        Optional.empty(),
+                        Optional.empty()),
                 confirmation);
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.config.settings;
 
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.PasswordConflicts;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -79,9 +79,12 @@ public final class ApplicationDefaults {
     }
 
     private ApplicationDefaults(
-            SettingsLayer fromFile, List<FilterSource> localSources, SettingsDocument above, Map<String, SettingsDocument> overrides) {
+            SettingsLayer fromFile,
+            List<FilterSource> localSources,
+            SettingsDocument above,
+            Map<String, SettingsDocument> overrides) {
         this.fromFile = fromFile;
-this.localSources = List.copyOf(localSources);
+        this.localSources = List.copyOf(localSources);
         this.common = above.over(fromFile);
         this.complete = above.complete();
         this.overrides = Map.copyOf(overrides);

@@ -31,9 +31,10 @@ public record SharedConfig(
         Map<String, AdminState> members,
         List<Application> staticBackends,
         Optional<String> acmeEmail,
-        Map<String, Lineage> overrideLineages, Lineage defaultsLineage) {
-    public static final SharedConfig EMPTY =
-            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Lineage.NONE);
+        Map<String, Lineage> overrideLineages,
+        Lineage defaultsLineage) {
+    public static final SharedConfig EMPTY = new SharedConfig(
+            SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Lineage.NONE);
 
     public SharedConfig {
         applications = Map.copyOf(applications);
