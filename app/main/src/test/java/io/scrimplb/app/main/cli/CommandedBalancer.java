@@ -46,8 +46,8 @@ final class CommandedBalancer implements AutoCloseable {
     private final int port = RefusingAddress.portForLater();
     private LoadBalancer balancer;
 
-    /** The variables of {@link #restartWith}, with which commands then find the process. */
-    private final Map<String, String> environment = new HashMap<>();
+    /** Once the process no longer reads lb.yaml, commands find it by these variables. */
+    private Map<String, String> locating = Map.of();
 
     CommandedBalancer(Path directory) throws Exception {
         this.directory = directory;
@@ -92,8 +92,8 @@ final class CommandedBalancer implements AutoCloseable {
     /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
     void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
         stop();
-        environment.clear();
-        environment.putAll(TestTimeouts.ENVIRONMENT);
+        locating = Map.of("SCRIMP_STATE_DIR", directory.resolve("state").toString());
+Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
         environment.putAll(variables);
         environment.putAll(Map.of(
                 "SCRIMP_BIND_ADDRESS",
@@ -127,7 +127,7 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** Runs a command that must succeed, and returns its standard output. */
     String command(String... line) {
-        String[] flags = line[0].equals("restore") || !environment.isEmpty()
+        String[] flags = line[0].equals("restore") || !locating.isEmpty()
                 ? new String[0]
                 : new String[] {"-c", directory.resolve("lb.yaml").toString()};
         var text = new StringWriter();
@@ -135,7 +135,7 @@ final class CommandedBalancer implements AutoCloseable {
         var out = new PrintWriter(text, true);
         int code = new ScrimpProgram(
                         new DefaultRoleRunner(out),
-                        environment,
+locating,
                         List.of(),
                         out,
                         new PrintWriter(errors, true),
