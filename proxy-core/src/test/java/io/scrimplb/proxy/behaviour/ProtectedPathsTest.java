@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.MemberReport;
+import io.scrimplb.proxy.filter.ClosedFilter;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.partners.CarelessEndpoint;
@@ -554,6 +555,39 @@ class ProtectedPathsTest {
                 .route("*", "/admin", "admin"));
 
         assertThat(outcome("/old/admin")).isEqualTo("403");
+    }
+
+    /** One server is at an open and at a protected path, and the protected application then loses its definition. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        /shop                | /shop/admin                | /shop/ADMIN                |
+        /shop                | /shop/admin                | /shop/index.php/admin      |
+        /shop                | /shop/admin                | /shop/admin./users         |
+        /shop                | /shop/de/admin             | /shop/DE/admin             |
+        /a/b/c/d/e/f/g/h/i/j | /a/b/c/d/e/f/g/h/i/j/admin | /a/b/c/d/e/f/g/h/i/j/Admin |
+        /index.php           | /admin                     | /index.php/admin           |
+        /shop                | /shop/admin                | /shop/old/admin            | paths=/shop/old /shop
+        /shop                | /shop/admin                | /shop/ADMIN                | /shop /store
+        /shop                | /shop/admin                | /shop/index.php/admin      | /shop /store
+        """)
+    void aNestedPathIsRefusedUnderTheSameUrlsWhetherItIsServedStoppedOrClosed(
+            String open, String nested, String sent, String rewrite) throws IOException {
+        SpecBuilder spec = SpecBuilder.web()
+                .upstream(rewrite == null ? application("shop", endpoint) : application("shop", endpoint, rewrite(rewrite)))
+                .upstream(application("served", endpoint, NOBODY))
+                .upstream(UpstreamSpec.local("stopped", NOBODY))
+                .upstream(UpstreamSpec.local("closed", ClosedFilter.DEFINITION_GONE))
+                .upstream(application("reopened", endpoint));
+        Map<String, Integer> expected = Map.of("served", 403, "stopped", 403, "closed", 503, "reopened", 200);
+        for (String state : expected.keySet()) {
+            spec.route(state, open, "shop").route(state, nested, state);
+        }
+        proxy.start(spec);
+
+        for (String state : expected.keySet()) {
+            assertThat(proxy.client().get(state, sent).status()).as(state).isEqualTo(expected.get(state));
+            assertThat(proxy.client().get(state, open + "/Administration").status()).as(state).isEqualTo(200);
+        }
     }
 
     private static EndpointSpec files(HttpEndpoint at, List<String> substitutes) {

@@ -208,6 +208,26 @@ class UnknownProtectionIT {
         awaitStatus("lb1", "/v1/users", path.equals("/") ? 503 : 200);
     }
 
+    @Test
+    void aClosedPathInsideAnotherPathIsClosedUnderEverySpellingUntilItsFileReturns() throws Exception {
+        define("lb1", "shop", server() + ", \"paths\": \"/shop\"");
+        define("lb1", "admin", server() + ", \"paths\": \"/shop/admin\", " + ALLOW);
+        members.start("lb1");
+        List<String> spellings = List.of("/shop/admin", "/shop/ADMIN", "/shop/index.php/admin");
+        spellings.forEach(spelling -> awaitStatus("lb1", spelling, 403));
+
+        Path file = members.applications("lb1").resolve("admin.json");
+        Path renamed = Files.move(file, file.resolveSibling("admin.bak"));
+        awaitStatus("lb1", "/shop/admin", 503);
+        for (String spelling : spellings) {
+            assertThat(get("lb1", spelling).status()).as(spelling).isEqualTo(503);
+        }
+        assertThat(get("lb1", "/shop/index.php/cart").status()).isEqualTo(200);
+
+        Files.move(renamed, file);
+        spellings.forEach(spelling -> awaitStatus("lb1", spelling, 403));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"/", "/cart"})
     void aClosedRouteLeavesTheOtherServersOfItsDomainAlone(String path) throws Exception {
