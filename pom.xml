@@ -666,8 +666,8 @@
       <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see app/docs/development/testing.md. -->
       <id>mutation</id>
       <properties>
-        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.registry.Admission,*.registry.Candidate,*.registry.ClaimPolicy,*.registry.Guards,*.registry.MergedApplication,*.registry.Planner,*.registry.RouteAssignment</targetClasses>
-        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*.registry.*Test</targetTests>
+        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.planner.Admission,*.planner.Candidate,*.planner.ClaimPolicy,*.planner.Guards,*.planner.MergedApplication,*.planner.Planner,*.planner.RouteAssignment</targetClasses>
+        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*.registry.*Test,*.planner.*Test</targetTests>
       </properties>
       <build>
         <plugins>
