@@ -20,12 +20,14 @@ class MutationTargetsTest {
     @ParameterizedTest
     @CsvSource({"targetClasses, src/main/java", "targetTests, src/test/java"})
     void everyPatternOfTheMutationProfileMatchesAClass(String property, String sources) throws IOException {
-        String patterns = System.getProperty(property, elements(PROJECT, property).get(0));
+        String patterns =
+                System.getProperty(property, elements(PROJECT, property).get(0));
         List<String> classes = classes(PROJECT, sources);
 
         assertThat(patterns.split(","))
                 .filteredOn(pattern -> classes.stream()
-                        .noneMatch(Pattern.compile(pattern.replace(".", "\\.").replace("*", ".*")).asMatchPredicate()))
+                        .noneMatch(Pattern.compile(pattern.replace(".", "\\.").replace("*", ".*"))
+                                .asMatchPredicate()))
                 .as("the patterns of %s that match no class", property)
                 .isEmpty();
     }

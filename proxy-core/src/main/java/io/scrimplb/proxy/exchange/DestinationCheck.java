@@ -1,11 +1,9 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.filter.ConditionResults;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RewrittenTarget;
-import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderField;
@@ -21,12 +19,8 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +97,8 @@ final class DestinationCheck {
             check.add(protection.ofNameAlone(name));
         }
         if (substituteMayNeedMore(path, route.upstream(), protection, check.filters)) {
-            check.filters.add(check.new FileQuery(route, routes, latestSnapshot, target == null ? null : target.host()));
+            check.filters.add(
+                    check.new FileQuery(route, routes, latestSnapshot, target == null ? null : target.host()));
         }
         return check;
     }
@@ -293,7 +288,8 @@ final class DestinationCheck {
                     paths.isEmpty()
                             ? NO_SUBSTITUTE
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
-            var protection = new PathProtection(route, routes, request, latestSnapshot.get().upstreams());
+            var protection = new PathProtection(
+                    route, routes, request, latestSnapshot.get().upstreams());
             if (route.upstream().endpoints().isEmpty()) {
                 // The application had no endpoint when the request arrived. Now that the server is known, add the
                 // access filters of other applications on that server.

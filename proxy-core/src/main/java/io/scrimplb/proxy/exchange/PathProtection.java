@@ -4,22 +4,12 @@ import io.scrimplb.proxy.filter.ConditionResults;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
-import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.SharedServer;
-import io.scrimplb.proxy.filter.Subrequest;
-import io.scrimplb.proxy.http.HeaderEdit;
-import io.scrimplb.proxy.http.HeaderField;
-import io.scrimplb.proxy.http.HttpHeader;
-import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
-import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.spec.LocalContent;
-import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,7 +19,6 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +92,9 @@ final class PathProtection {
         return routes.anyRoute(
                 head,
                 other -> other.filters() != null
-                        && (isOwn(other) ? other.filters().protectsSomePaths() : other.filters().decidesAccess()));
+                        && (isOwn(other)
+                                ? other.filters().protectsSomePaths()
+                                : other.filters().decidesAccess()));
     }
 
     /**
@@ -113,7 +104,10 @@ final class PathProtection {
      * @param guess whether a route, found at a URL path, is a sibling. It is asked if there are no endpoints to compare
      */
     private List<RequestFilter> ofSiblings(RequestPath path, List<String> prefixes, BiPredicate<Route, String> guess) {
-        int reach = prefixes.stream().mapToInt(prefix -> routes.reach(head, prefix, path)).max().orElse(0);
+        int reach = prefixes.stream()
+                .mapToInt(prefix -> routes.reach(head, prefix, path))
+                .max()
+                .orElse(0);
         Function<String, List<FilterChain>> siblingsAt = decoded -> siblings(decoded, prefixes, reach, guess);
 
         List<FilterChain> direct = siblingsAt.apply(path.decoded());
@@ -142,7 +136,8 @@ final class PathProtection {
      *
      * @param reach how many leading bytes of the path can affect routing
      */
-    private List<FilterChain> siblings(String path, List<String> prefixes, int reach, BiPredicate<Route, String> guess) {
+    private List<FilterChain> siblings(
+            String path, List<String> prefixes, int reach, BiPredicate<Route, String> guess) {
         List<FilterChain> siblings = new ArrayList<>(0);
         for (String prefix : prefixes) {
             String url = prefix + path;

@@ -573,7 +573,10 @@ class ProtectedPathsTest {
     void aNestedPathIsRefusedUnderTheSameUrlsWhetherItIsServedStoppedOrClosed(
             String open, String nested, String sent, String rewrite) throws IOException {
         SpecBuilder spec = SpecBuilder.web()
-                .upstream(rewrite == null ? application("shop", endpoint) : application("shop", endpoint, rewrite(rewrite)))
+                .upstream(
+                        rewrite == null
+                                ? application("shop", endpoint)
+                                : application("shop", endpoint, rewrite(rewrite)))
                 .upstream(application("served", endpoint, NOBODY))
                 .upstream(UpstreamSpec.local("stopped", NOBODY))
                 .upstream(UpstreamSpec.local("closed", ClosedFilter.DEFINITION_GONE))
@@ -586,7 +589,9 @@ class ProtectedPathsTest {
 
         for (String state : expected.keySet()) {
             assertThat(proxy.client().get(state, sent).status()).as(state).isEqualTo(expected.get(state));
-            assertThat(proxy.client().get(state, open + "/Administration").status()).as(state).isEqualTo(200);
+            assertThat(proxy.client().get(state, open + "/Administration").status())
+                    .as(state)
+                    .isEqualTo(200);
         }
     }
 
