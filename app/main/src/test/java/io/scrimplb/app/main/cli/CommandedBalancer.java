@@ -93,7 +93,7 @@ final class CommandedBalancer implements AutoCloseable {
     void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
         stop();
         locating = Map.of("SCRIMP_STATE_DIR", directory.resolve("state").toString());
-Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
+        Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
         environment.putAll(variables);
         environment.putAll(Map.of(
                 "SCRIMP_BIND_ADDRESS",
@@ -135,7 +135,7 @@ Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
         var out = new PrintWriter(text, true);
         int code = new ScrimpProgram(
                         new DefaultRoleRunner(out),
-locating,
+                        locating,
                         List.of(),
                         out,
                         new PrintWriter(errors, true),

@@ -235,7 +235,8 @@ class LostProtectionTest {
                     .isEqualTo(409);
         }
 
-        assertThat(get("closed-routes")).contains("old.test").doesNotContain("new.test");
+        String closed = await().until(() -> get("closed-routes"), routes -> routes.contains("old.test"));
+        assertThat(closed).doesNotContain("new.test");
     }
 
     private int addProtected(int listenPort, String domains) throws Exception {

@@ -115,7 +115,8 @@ public final class DefaultsCheck {
      * another source has had all along replaces nothing.
      */
     private boolean replaces(FilterSource source, Place recorded) {
-        boolean wasAlongside = isRecorded(source.origin()) && !source.origin().id().equals(recorded.origin().id());
+        boolean wasAlongside = isRecorded(source.origin())
+                && !source.origin().id().equals(recorded.origin().id());
         SettingsLayer added = source.settings()
                 .withFilters(filter ->
                         own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
@@ -231,8 +232,8 @@ public final class DefaultsCheck {
         long stamp = nextStamp(now);
         return Optional.of(new Reopening(
                 new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), stamp),
-                "Once reopened, " + own.machine() + " serves all applications without " + describe(missing())
-                        + ". Applications that have no other protection become public."));
+                "Once reopened, applications that have no other protection become public, because " + own.machine()
+                        + " then serves without " + describe(missing()) + "."));
     }
 
     private static String describe(List<Place> places) {

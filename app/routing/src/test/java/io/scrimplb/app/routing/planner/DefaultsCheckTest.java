@@ -68,7 +68,7 @@ class DefaultsCheckTest {
 
         assertThat(servesWithFile("b", OTHER_ALLOW, 4)).isFalse();
         assertThat(servesWithFile("a", OPEN, 4)).isFalse();
-assertThat(servesWithFile("a", ALLOW, 5)).isTrue();
+        assertThat(servesWithFile("a", ALLOW, 5)).isTrue();
         assertThat(servesWithFile("b", OTHER_ALLOW, 6)).isTrue();
     }
 
