@@ -74,6 +74,17 @@ public final class ScriptedEngine implements AutoCloseable {
         return json;
     }
 
+    /**
+     * A running container in the network of another one, as with {@code network_mode: service:vpn}. Docker reports no
+     * address for it. It loses the network when the owner stops, and regains it only if it starts after the owner.
+     */
+    public static ObjectNode sharingNetwork(String name, String ownerId, int port, String... labels) {
+        ObjectNode json = container(name, "", port, labels);
+        json.putObject("HostConfig").put("NetworkMode", "container:" + ownerId);
+        json.putObject("NetworkSettings").putObject("Networks");
+        return json;
+    }
+
     /** Returns the default settings, with additional kinds of labels. */
     static DockerConfig reading(DockerConfig.Labels... kinds) {
         return new DockerConfig(
