@@ -15,6 +15,7 @@ check_docker() {
   check_download_cost
   check_docker_upgrade
   check_docker_reboot
+  check_shared_network
   check_withdrawal
   shut_down host
   ip -n internet link delete host
@@ -131,6 +132,35 @@ check_docker_reboot() {
   quietly on host systemctl disable docker.socket
   reboot_with scrimplb.service docker.socket docker.service
   check_all_sites "after a reboot in which Docker starts last"
+}
+
+address_of() { on host docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"; }
+status_of() { get --output /dev/null --write-out '%{http_code}' --header "Host: $1" "http://$public:8600/" 2>/dev/null || true; }
+reports() { [[ $(on host scrimp status || true) == *"$1"* ]]; }
+
+# A public container uses the network of a VPN client, whose address then goes to a private container.
+check_shared_network() {
+  local address run=(on host docker run --detach --stop-signal KILL)
+  quietly "${run[@]}" --name vpn hello /bin/busybox sleep 1d
+  quietly "${run[@]}" --name torrent --network container:vpn --label scrimp.listen-port=8600 \
+    --label scrimp.domains=torrent.test --label scrimp.queue-timeout=1s hello
+  await "the container in a shared network" reports torrent.test
+  await "its answer" prints 200 status_of torrent.test
+  address=$(address_of vpn)
+
+  quietly on host docker stop vpn
+  quietly "${run[@]}" --name vault --label scrimp.listen-port=8600 \
+    --label scrimp.domains=vault.test --label scrimp.allow=192.0.2.1 hello
+  same "the address of the private container" "$address" "$(address_of vault)"
+  await "the private container" prints 403 status_of vault.test
+  same "the public domain without its network" 503 "$(status_of torrent.test)"
+  await "the reason in the status" reports "has lost the network of vpn"
+
+  quietly on host docker start vpn
+  quietly on host docker restart torrent
+  await "the public domain after a restart" prints 200 status_of torrent.test
+  quietly on host docker rm --force torrent vpn vault
+  say "the address of a shared network is used only while its owner holds it"
 }
 
 check_groups_for_sockets() {

@@ -240,6 +240,28 @@ class ContainerProtectionIT {
     }
 
     @Test
+    void theAddressOfAStoppedVpnDoesNotLeadToTheContainerThatGetsIt() throws Exception {
+        occupants.put(FIRST, "blog");
+        engine.run(ScriptedEngine.container("vpn", FIRST, port));
+        engine.run(ScriptedEngine.sharingNetwork(
+                "blog", "vpn", port, DOMAIN, "scrimp.listen-port=" + listenPort, "scrimp.queue-timeout=1s"));
+        Site.Balancer balancer = watchingBalancer();
+        Waiting.routed(listenPort, "a.test", "blog");
+
+        engine.state("vpn", "exited", "die");
+        up("vault", FIRST, "scrimp.domains=vault.test", PASSWORD);
+        Waiting.until("the vault is known", () -> HttpClientConnection.get(listenPort, "vault.test", "/").status() == 401);
+
+        assertThat(status("/")).isEqualTo(503);
+        awaitProblem(balancer, "has lost the network of vpn");
+        move("vpn", SECOND);
+        occupants.put(SECOND, "blog");
+        engine.start("vpn");
+        engine.start("blog");
+        Waiting.routed(listenPort, "a.test", "blog");
+    }
+
+    @Test
     void aMistypedFileLeavesNothingBehind() throws Exception {
         up("blog", FIRST, DOMAIN);
         Site.Balancer balancer = watchingBalancer();

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerWatcherTest {
     private static final String BLOG = "scrimp.domains=blog.test";
@@ -151,6 +153,38 @@ final class ContainerWatcherTest {
         engine.change("successor", json -> json.put("Name", "/archive"));
         engine.event("successor", "rename");
         await().until(() -> !watcher.locate(wiki).hasPort());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anAddressEndsWithoutAnEventOnceAnotherContainerHasIt(boolean canBeInspected) throws IOException {
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.change("web-1", json -> json.remove("NetworkSettings"));
+        if (!canBeInspected) {
+            engine.failing().add("GET /containers/web-1/json");
+        }
+        engine.run(container("vault", "127.0.0.1", port));
+        awaitAnnounced("blog-web?");
+
+        listen("127.0.0.2");
+        engine.change("web-1", json -> json.withObject("/NetworkSettings/Networks/bridge").put("IPAddress", "127.0.0.2"));
+        engine.failing().clear();
+        engine.event("web-1", "connect");
+        awaitAnnounced("blog-web/web-1");
+    }
+
+    @Test
+    void aFailedInspectionAloneTakesNoAddressAway() throws IOException {
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.failing().add("GET /containers/web-1/json");
+        engine.health("web-1", "healthy");
+        awaitProblem("returned no details for the container web-1");
+
+        assertThat(applications).singleElement().matches(Application::hasPort);
     }
 
     /** The engine describes the containers in any order. */
