@@ -48,7 +48,7 @@ declare namespace Api {
   type Wildcard = Get<'wildcards'>['wildcards'][number];
 
   /** The answer to a change. A plain text becomes its message. */
-  type Change = Partial<Json<Responses['Change']>>;
+  type Change = Partial<Json<Responses['Change']> & Pick<Described<'POST', 'local-applications'>, 'notes'>>;
 
   /** The keys that protect an application: as its definition sets them, and as they are in force. */
   type Access = With<Get<'effective-config/{application}/access'>, { defined: Keys; 'in-force': Keys }>;
@@ -79,6 +79,7 @@ declare namespace Api {
 
   /** The calls whose path has a variable, or whose answer is narrowed above. */
   interface Narrowed {
+    [call: `GET address-scope?${string}`]: Get<'address-scope'>;
     [call: `GET applications/${string}`]: Application;
     [call: `GET local-applications/${string}`]: LocalFile;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;

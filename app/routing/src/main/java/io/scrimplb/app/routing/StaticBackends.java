@@ -1,8 +1,12 @@
 package io.scrimplb.app.routing;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.TimeLimit;
@@ -126,6 +130,29 @@ public final class StaticBackends implements AutoCloseable {
                 .distinct()
                 .map(name -> RoutingProblem.HOST_NAME_UNRESOLVED.about(name))
                 .toList();
+    }
+
+    /** Returns a warning for each shared application with a {@linkplain LocalHosts local host}. Reads the network interfaces. */
+    public synchronized List<Problem> localHostWarnings() {
+        List<Application> shared = configured.stream()
+                .filter(backend -> backend.origin().kind() == Origin.Kind.DOCUMENT && backend.hasPort())
+                .toList();
+        if (shared.isEmpty()) {
+            return List.of();
+        }
+        LocalHosts local = LocalHosts.read();
+        Map<String, Problem> warnings = new LinkedHashMap<>();
+        for (Application backend : shared) {
+            HostPort address = addressOf(backend);
+            if (local.contains(address.host(), hosts.resolution(address).addresses())) {
+                ApplicationFlag flag = ApplicationFlag.of(backend);
+                String target = new ApplicationFlag(flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of()).text();
+                warnings.putIfAbsent(
+                        backend.name(),
+                        RoutingProblem.SHARED_ADDRESS_LOCAL.about(backend.name(), arg("address", address), arg("target", target)));
+            }
+        }
+        return List.copyOf(warnings.values());
     }
 
     /** Resolves the endpoints, and groups those that differ only in their address. */

@@ -183,6 +183,33 @@ class PodmanIT {
     }
 
     @Test
+    void aMemberOfAPodIsServedOnlyWhileThePodHasItsNetwork() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.server("host", 11);
+        Podman podman = new Podman(rig, fabric, "host", directory);
+        podman.image("wiki", SLEEPER);
+        podman.image("idle", "import os, signal; signal.signal(signal.SIGTERM, lambda *ignored: os._exit(0)); signal.pause()");
+        podman.command("pod", "create", "--name=pod", "--share=net", "--share-parent=false", "--infra-name=infra",
+                "--infra-image=idle", "--infra-command=/usr/bin/python3 /app.py", "--volume=/usr:/usr:ro");
+        podman.command("create", "--name=wiki", "--pod=pod", "--label=scrimp.domains=wiki.test", "wiki");
+        podman.command("pod", "start", "pod");
+        Scrimp balancer = balancerWithContainers(fabric, podman);
+        awaitWiki(fabric);
+
+        podman.command("stop", "infra");
+        balancer.awaitLog("has lost the network of infra");
+
+        podman.command("pod", "restart", "pod");
+        awaitWiki(fabric);
+    }
+
+    private void awaitWiki(Fabric fabric) {
+        List<String> curl = new ArrayList<>(fabric.on("host"));
+        curl.addAll(List.of("curl", "--fail", "--noproxy", "*", "--header", "Host: wiki.test", "http://127.0.0.1/"));
+        Waiting.until("the wiki answers", () -> rig.installed("env", "coreutils", directory, Map.of(), curl.toArray(String[]::new)).awaitExit() == 0);
+    }
+
+    @Test
     void aLoadBalancerWakesAContainerAndPutsItToSleep() throws Exception {
         Fabric fabric = rig.closing(Fabric.createOrSkip());
         fabric.server("host", 11);

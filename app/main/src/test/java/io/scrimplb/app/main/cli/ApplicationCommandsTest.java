@@ -752,13 +752,13 @@ class ApplicationCommandsTest {
         String document = "/api/v1/config/static-backends/blog";
         String content = "{\"addresses\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"paths\": [\"/blog\"]}";
         AdminClient console = withAdminToken();
-        assertThat(console.send("PUT", document, content.formatted(site), PATIENCE)
+        assertThat(console.send("PUT", document, content.formatted(wiki), PATIENCE)
                         .ok())
                 .isTrue();
         await().untilAsserted(
                         () -> assertThat(scrimp("show", "blog")).contains("defined in document static-backends/blog"));
 
-        assertThat(scrimp("add", "blog=" + wiki + ",a.test/news", "--allow", "127.0.0.1"))
+        assertThat(scrimp("add", "blog=a.test/news", "--allow", "127.0.0.1"))
                 .startsWith("0 blog is served at http://a.test:" + port + "/news");
         assertThat(get("/news")).isEqualTo("wiki");
         assertThat(apps).isEmptyDirectory();

@@ -42,6 +42,12 @@ class LocalAddressConsoleIT {
             browser.awaitText(".hero", "old.test");
             assertThat(machine.send("GET", "local-applications/old", "")).contains("old.yaml");
             assertThat(machine.request("old", "/")).isEqualTo(200);
+
+            browser.press("Edit");
+            browser.type("[name=target]", loopback + ", 192.0.2.2:80");
+            browser.press("Save");
+            browser.awaitText(".hero", "old.test");
+            assertThat(machine.send("GET", "local-applications/old", "")).contains(loopback, "192.0.2.2:80");
         }
     }
 }

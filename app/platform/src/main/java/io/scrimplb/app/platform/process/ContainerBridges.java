@@ -3,8 +3,10 @@ package io.scrimplb.app.platform.process;
 import io.scrimplb.membership.AddressRange;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -20,15 +22,29 @@ public final class ContainerBridges {
 
     /** Returns the container network that this process shares with an address, if any. Reads the network interfaces. */
     public static Optional<AddressRange> networkOf(InetAddress address) {
+        return ownAddresses().stream()
+                .filter(own -> !own.getAddress().equals(address))
+                .map(ContainerBridges::rangeOf)
+                .filter(network -> network.contains(address))
+                .findFirst();
+    }
+
+    /** Returns the container networks to which this process is attached. Reads the network interfaces. */
+    public static List<AddressRange> networks() {
+        return ownAddresses().stream().map(ContainerBridges::rangeOf).toList();
+    }
+
+    private static AddressRange rangeOf(InterfaceAddress own) {
+        return new AddressRange(own.getAddress(), own.getNetworkPrefixLength());
+    }
+
+    private static List<InterfaceAddress> ownAddresses() {
         try {
             return NetworkInterface.networkInterfaces()
                     .filter(link -> IS_BRIDGED || BRIDGE.matcher(link.getName()).matches())
                     .flatMap(link -> link.getInterfaceAddresses().stream())
-                    .filter(own -> own.getNetworkPrefixLength() > 0
-                            && !own.getAddress().equals(address))
-                    .map(own -> new AddressRange(own.getAddress(), own.getNetworkPrefixLength()))
-                    .filter(network -> network.contains(address))
-                    .findFirst();
+                    .filter(own -> own.getNetworkPrefixLength() > 0)
+                    .toList();
         } catch (SocketException e) {
             throw new UncheckedIOException(e);
         }

@@ -134,7 +134,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         context.addProblems(this::problems);
         context.addProblems(watch::problems);
         context.addProblems(staticBackends::problems);
+        context.addProblems(() -> hasOtherBalancers() ? staticBackends.localHostWarnings() : List.of());
         context.addCheck(watch::check);
+    }
+
+    private boolean hasOtherBalancers() {
+        return control.status().registry().members().stream().filter(member -> member.role() == Role.LOAD_BALANCER).count() > 1;
     }
 
     @Override

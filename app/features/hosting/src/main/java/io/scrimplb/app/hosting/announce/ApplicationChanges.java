@@ -22,6 +22,7 @@ import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
@@ -92,8 +93,13 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param after the file to write
      * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
      *     destination set earlier by {@code scrimp deploy}
+     * @param notes one line for each way in which the file differs from what the user typed
      */
-    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
+    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget, List<String> notes) {
+        Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
+            this(name, before, after, setsTarget, List.of());
+        }
+
         /** Returns the first endpoint of each new or modified application. */
         List<Application> changed() {
             return after.applications().stream()
@@ -160,6 +166,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private final Announcer announcer;
     private final Deploys deploys;
     private final Optional<ContainerWatcher> containers;
+    private final TargetHosts hosts;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
@@ -176,7 +183,12 @@ public final class ApplicationChanges implements MembershipEvents {
         this.announcer = announcer;
         this.deploys = deploys;
         this.containers = containers;
+        this.hosts = new TargetHosts(containers);
         this.cluster = cluster;
+    }
+
+    public TargetHosts hosts() {
+        return hosts;
     }
 
     @Override
@@ -256,16 +268,33 @@ public final class ApplicationChanges implements MembershipEvents {
             if (present.isEmpty()) {
                 ApplicationFile created =
                         files.create(name).with(flag, settings).withMissingDirsAllowed();
-                return checked(new Change(name, created.deleted(), created, setsTarget));
+                return withContainer(checked(new Change(name, created.deleted(), created, setsTarget)));
             }
             ApplicationFile before = valid(present.get(), name);
             // The file was valid, so any path outside allowed-dirs comes from the caller.
-            return checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+            Change change = checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+            return setsTarget ? withContainer(change) : change;
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
+    }
+
+    /** Replaces a host name by the container that it stands for, because the engine reports changes sooner than a lookup. */
+    private Change withContainer(Change change) throws UneditableException {
+        List<Application> endpoints = change.after().endpoints(change.name());
+        Optional<String> container = endpoints.size() == 1 ? hosts.containerOf(endpoints.get(0)) : Optional.empty();
+        if (container.isEmpty()) {
+            return change;
+        }
+        Application typed = endpoints.get(0);
+        ApplicationFile after = change.after()
+                .with(ApplicationFlag.parseChange(change.name() + "=" + typed.applicationPort()), Json.object().put("container", container.get()))
+                .withMissingDirsAllowed();
+        String note = change.name() + " follows the container " + container.get() + " instead of the host name " + typed.host()
+                + ", so requests wait while it is re-created";
+        return checked(new Change(change.name(), change.before(), after, change.setsTarget(), List.of(note)));
     }
 
     /**
@@ -338,7 +367,7 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /** Refuses a port of this process's own container, unless an application really runs in that container. */
-    private static void checkOutsideContainer(Application application) throws RefusedException {
+    static void checkOutsideContainer(Application application) throws RefusedException {
         String host = application.host();
         int port = application.applicationPort();
         boolean own = application.hasPort()
@@ -364,7 +393,7 @@ public final class ApplicationChanges implements MembershipEvents {
     public synchronized Placement apply(Change change) throws RefusedException {
         List<Path> paths = change.namesPathOrUnit() ? change.after().missingAllowedDirs() : List.of();
         try {
-            return saveAndAwait(change, files.allow(paths));
+            return saveAndAwait(change, Stream.concat(change.notes().stream(), files.allow(paths).stream()).toList());
         } catch (IOException e) {
             throw new RefusedException("allowed-dirs cannot be extended: " + IoErrorText.text(e));
         } catch (RefusedException e) {
@@ -405,7 +434,7 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    private void save(ApplicationFile file, String name) throws RefusedException {
+    void save(ApplicationFile file, String name) throws RefusedException {
         try {
             files.save(file, name);
         } catch (IOException e) {

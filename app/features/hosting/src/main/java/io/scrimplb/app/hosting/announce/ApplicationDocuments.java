@@ -1,10 +1,14 @@
 package io.scrimplb.app.hosting.announce;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.announce.ApplicationChanges.Change;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -41,23 +45,71 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         });
     }
 
-    /**
-     * Checks that a document's new content is valid and that its routes are free.
-     *
-     * @throws IllegalArgumentException if the content is invalid; the message has one line per error
-     */
-    public void check(Stored before, ObjectNode content) throws RefusedException {
-        var unused = changes.ask(Inquiry.Question.ADDING, parse(before.key(), content));
-    }
-
-    /** Saves content that has passed {@link #check}, and returns where it is served. Restores the document if it is not served. */
+    /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
         String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
-            return changes.ask(Inquiry.Question.SERVING, parse(before.key(), content));
+            return changes.ask(Inquiry.Question.SERVING, parse(before.key(), content).get(0));
         } catch (RefusedException e) {
             save(before.key(), Optional.of(before.content()), saved, author);
             throw e;
+        }
+    }
+
+    /**
+     * Returns the file that takes the place of a document whose new target exists only on this machine, or empty if the
+     * content can stay in the document. Checks the content in both cases.
+     *
+     * @param setsTarget whether the user has named the target, which then counts as new even if it has not changed
+     * @throws IllegalArgumentException if the content is invalid; the message has one line per error
+     */
+    public Optional<Change> plan(Stored before, ObjectNode content, boolean setsTarget) throws RefusedException {
+        // Apart from its container, the file may have no more than a document, which can name no paths of this machine.
+        List<Application> endpoints = parse(before.key(), content.deepCopy().without("container"));
+        var unused = changes.ask(Inquiry.Question.ADDING, endpoints.get(0));
+        boolean isNew = setsTarget || !targets(endpoints).equals(targets(read(before.key(), before.content()).config().staticBackends()));
+        if (!content.has("container") && !(isNew && endpoints.stream().anyMatch(this::isLocal))) {
+            return Optional.empty();
+        }
+        String name = before.key().name();
+        Optional<ApplicationFile> other = changes.file(name);
+        if (other.isPresent()) {
+            throw new RefusedException("it is also defined in " + other.get().path() + "; to use only that file, run: scrimp remove " + name);
+        }
+        Change move = changes.plan(ApplicationFlag.parseChange(name), content);
+        if (ContainerBridges.IS_BRIDGED) {
+            ApplicationChanges.checkOutsideContainer(move.after().applications().get(0));
+        }
+        return Optional.of(move);
+    }
+
+    private static List<String> targets(List<Application> endpoints) {
+        return endpoints.stream().map(Application::endpointName).toList();
+    }
+
+    private boolean isLocal(Application endpoint) {
+        String host = endpoint.host();
+        return endpoint.hasPort() && (host == null || changes.hosts().isLocal(host));
+    }
+
+    /** Replaces a document by the file from {@link #plan}, and returns where it is served. Restores the document if it is not served. */
+    public Placement move(Stored before, Change move, String author) throws RefusedException {
+        // The file comes first, so that a crash cannot lose the application.
+        changes.save(move.after(), move.name());
+        try {
+            save(before.key(), Optional.empty(), before.revision(), author);
+        } catch (RefusedException e) {
+            if (find(move.name()).isPresent()) {
+                changes.save(move.before(), move.name());
+            }
+            throw e;
+        }
+        try {
+            return changes.apply(move);
+        } catch (RefusedException e) {
+            save(before.key(), Optional.of(before.content()), Edit.NO_DOCUMENT, author);
+            throw new RefusedException("it could not become an application of this machine. If you are also removing its protection,"
+                    + " change the target first. The reason: " + e.getMessage());
         }
     }
 
@@ -67,13 +119,17 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         return changes.finishRemoval(document.key().name());
     }
 
-    private static Application parse(DocumentKey key, ObjectNode content) {
-        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(KIND, Map.of(key.name(), content.toString())));
+    private static SharedConfigReader.Result read(DocumentKey key, ObjectNode content) {
+        return SharedConfigReader.read(Map.of(KIND, Map.of(key.name(), content.toString())));
+    }
+
+    private static List<Application> parse(DocumentKey key, ObjectNode content) {
+        SharedConfigReader.Result read = read(key, content);
         if (!read.problems().isEmpty()) {
             throw new IllegalArgumentException(
                     read.problems().stream().map(Problem::toString).collect(Collectors.joining("\n")));
         }
-        return read.config().staticBackends().get(0);
+        return read.config().staticBackends();
     }
 
     /** Returns the new revision once it is in effect. */

@@ -20,6 +20,7 @@ import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
@@ -120,12 +121,21 @@ public final class LocalApplicationResources {
     static List<Resource> of(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
         var resources = new LocalApplicationResources(changes, documents);
         return List.of(
+                new Resource("GET", "/api/v1/address-scope", Access.OPERATE, resources::scope),
                 new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
                 new Resource("GET", PATH + "/{name}", Access.OPERATE, resources::show),
                 new Resource("GET", PATH + "/{name}/check", Access.OPERATE, resources::check),
                 new Resource("PUT", PATH + "/{name}", Access.OPERATE, resources::edit),
                 new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove));
+    }
+
+    /** Tells the console whether a target belongs in an application of this machine, instead of a shared document. */
+    private Reply scope(AdminRequest request) {
+        boolean local = request.query().getOrDefault("address", List.of()).stream()
+                .flatMap(address -> ApplicationTarget.host(address).stream())
+                .anyMatch(changes.hosts()::isLocal);
+        return Reply.jsonLine(200, Json.object().put("local", local));
     }
 
     private Reply list() {
@@ -210,7 +220,7 @@ public final class LocalApplicationResources {
                     : save(
                             request,
                             stored,
-                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
+                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings), !flag.target().isEmpty(),
                             wanted.revision());
         });
     }
@@ -224,7 +234,7 @@ public final class LocalApplicationResources {
                 return save(
                         request,
                         stored,
-                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
+                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()), false,
                         wanted.revision());
             }
             ApplicationFile file =
@@ -256,22 +266,28 @@ public final class LocalApplicationResources {
         if (request.isDryRun()) {
             return validated();
         }
-        Placement served = changes.apply(change);
+        return saved(request, change, changes.apply(change));
+    }
+
+    private static Reply saved(AdminRequest request, ApplicationChanges.Change change, Placement served) {
         String path = change.after().path().toString();
         log.info("{} saved the application {} in {}", request.caller().name(), change.name(), path);
         return Reply.json(200, new Added(change.replaces(), served.urls(), served.localHttps(), served.notes(), path));
     }
 
-    private Reply save(AdminRequest request, Stored before, Supplier<ObjectNode> changed, Optional<String> revision)
+    private Reply save(AdminRequest request, Stored before, Supplier<ObjectNode> changed, boolean setsTarget, Optional<String> revision)
             throws ApplicationChanges.RefusedException {
         String place = before.key().toString();
         if (revision.filter(seen -> !seen.equals(before.revision())).isPresent()) {
             return outdated(place);
         }
         ObjectNode content = changed.get();
-        documents.orElseThrow().check(before, content);
+        Optional<ApplicationChanges.Change> move = documents.orElseThrow().plan(before, content, setsTarget);
         if (request.isDryRun()) {
             return validated();
+        }
+        if (move.isPresent()) {
+            return saved(request, move.get(), documents.orElseThrow().move(before, move.get(), request.caller().name()));
         }
         Placement served =
                 documents.orElseThrow().apply(before, content, request.caller().name());

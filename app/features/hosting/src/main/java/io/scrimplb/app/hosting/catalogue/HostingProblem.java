@@ -126,6 +126,16 @@ public enum HostingProblem implements ProblemCode {
             "The container {container} (application {application}) has not passed its health check yet. It gets requests only"
                     + " while no healthy endpoint answers.",
             "Check the container's log.")),
+    CONTAINER_NETWORK_LOST(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} (application {application}) has lost the network of {owner}, which has stopped or restarted.",
+            "Make sure that {owner} runs and has a network. Then run 'docker restart {container}'.")),
+    CONTAINER_NETWORK_DELETED(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} (application {application}) uses the network of a container that was deleted.",
+            "Re-create {container}, for example with 'docker compose up -d --force-recreate'.")),
     CONTAINER_UNREACHABLE(error(
             "docker",
             "A container on {machine} is not served",

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isolated, boolean tunnels) {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
-    private static final String SHARED = "container:";
 
     /**
      * A candidate address for reaching a container's port.
@@ -45,6 +44,17 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             boolean plain,
             @Nullable AddressRange network,
             boolean forwarded) {
+        /** Returns whether this address leads to a port of a container that has the given network settings. */
+        boolean leadsTo(Container.Networking networking, int port, boolean udp) {
+            if (!forwarded) {
+                return networking.isHost() || networking.addresses().contains(address.getAddress());
+            }
+            return networking.bindingsOf(port, udp).stream()
+                    .anyMatch(bound -> bound.getAddress().isAnyLocalAddress()
+                            ? bound.getPort() == address.getPort()
+                            : bound.equals(address));
+        }
+
         /** Returns a copy of the definition that leads to this address. */
         Application applyTo(Application definition, NamedEndpoint endpoint) {
             String host = plain ? null : address.getAddress().getHostAddress();
@@ -83,13 +93,17 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      * @param all all containers known to the container engine
      */
     List<NetworkPath> to(Container container, int port, boolean udp, Collection<Container> all) {
-        Container.Networking networking = networking(container, all);
+        Optional<Container> holder = new AddressHolders(all).holderFor(container);
+        if (holder.isEmpty()) {
+            return List.of();
+        }
+        Container.Networking networking = holder.get().networking();
         Optional<Container.Network> inside = ownNetwork(all);
         // If this process itself runs in a container, the host's ports are not on localhost. They are at the gateway
         // address of the container's network.
         Optional<NetworkPath> gateway =
                 inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
-        if (networking.mode().equals("host")) {
+        if (networking.isHost()) {
             return inside.isPresent()
                     ? gateway.stream().toList()
                     : Stream.concat(Stream.of(LOOPBACK), interfaces.keySet().stream())
@@ -104,7 +118,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             }
         }
         for (InetSocketAddress bound :
-                (udp ? networking.publishedUdp() : networking.published()).getOrDefault(port, List.of())) {
+                networking.bindingsOf(port, udp)) {
             InetAddress host = bound.getAddress();
             if (!host.isAnyLocalAddress()) {
                 if (inside.isEmpty() || !host.isLoopbackAddress()) {
@@ -130,20 +144,6 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                                 && !networkPath.address().getAddress().isLoopbackAddress()))
                 .toList();
         return tunnels || everywhere.isEmpty() ? networkPaths : everywhere;
-    }
-
-    /**
-     * Returns the container's network settings. If it shares another container's network, as in a pod, returns that
-     * container's settings.
-     */
-    private static Container.Networking networking(Container container, Collection<Container> all) {
-        String mode = container.networking().mode();
-        String owner = mode.startsWith(SHARED) ? mode.substring(SHARED.length()) : null;
-        return all.stream()
-                .filter(other -> other.id().equals(owner) || other.name().equals(owner))
-                .findFirst()
-                .orElse(container)
-                .networking();
     }
 
     /**

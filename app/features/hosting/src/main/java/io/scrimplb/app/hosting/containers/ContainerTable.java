@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running and not stopping.
  * A TCP container must also have accepted a connection. Any other container is reported without a port. The load
  * balancers decide between containers that have the same name or route, and prefer those that pass their health check.
+ *
+ * <p>An address belongs to whoever holds it now. The table remembers at which address a port has answered, but
+ * {@link #placeOf} checks that address against the engine's present state each time before it is used.
  */
 final class ContainerTable {
     /** The precision of the time limits below. */
@@ -83,6 +86,11 @@ final class ContainerTable {
         }
     }
 
+    private record PortNumber(int number, boolean udp) {}
+
+    /** The addresses that were tried for a port, and the one that answered. */
+    private record Search(List<NetworkPath> tried, Optional<NetworkPath> found) {}
+
     private static final class Entry {
         private Container container;
         private Image image;
@@ -103,13 +111,11 @@ final class ContainerTable {
         /** Whether the container has exited or been paused since it was last inspected. */
         private boolean outdated;
 
-        private final Map<Integer, NetworkPath> networkPaths = new HashMap<>();
+        /** Whether the container may have lost an address since it was last inspected. */
+        private boolean doubted;
 
-        /** The keys of {@link #networkPaths} that are UDP ports. */
-        private final Set<Integer> udpPorts = new HashSet<>();
-
-        /** The addresses that were tried without success, keyed by container port. */
-        private final Map<Integer, List<NetworkPath>> tried = new HashMap<>();
+        /** The latest search for each port. After an interruption, a port has to answer again. */
+        private final Map<PortNumber, Search> searches = new HashMap<>();
 
         Entry(Container container, Image image, Instant since) {
             this.image = image;
@@ -121,21 +127,9 @@ final class ContainerTable {
             return container.state().runs() && signalled == null && !outdated;
         }
 
-        /** Returns the container's address, or empty if it is not ready for requests. */
-        Optional<Place> placeOf(int port) {
-            return Optional.ofNullable(networkPaths.get(port))
-                    .filter(networkPath -> isUp())
-                    .map(networkPath -> new Place(networkPath, container.state() == State.RUNNING));
-        }
-
         boolean maySleep() {
             return labels.applications().stream()
                     .anyMatch(application -> application.config().sleep().isPresent());
-        }
-
-        void forgetPaths() {
-            networkPaths.clear();
-            tried.clear();
         }
     }
 
@@ -150,6 +144,8 @@ final class ContainerTable {
     private final TraefikConfirmation confirmation;
     private final TraefikDefinitions middlewares = new TraefikDefinitions();
     private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Container> containers = new HashMap<>();
+    private final AddressHolders holders = new AddressHolders(containers.values());
     private final List<Deleted> deleted = new ArrayList<>();
 
     /** The applications that had a ready container in the last result. */
@@ -191,7 +187,9 @@ final class ContainerTable {
         Entry entry = entries.computeIfAbsent(container.id(), id -> new Entry(container, image, now));
         Container before = entry.container;
         entry.container = container;
+        containers.put(container.id(), container);
         entry.outdated = false;
+        entry.doubted = false;
         if (isNew
                 || !before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
@@ -210,29 +208,51 @@ final class ContainerTable {
         }
         if (!sameRun || !container.state().runs()) {
             entry.signalled = null;
+            entry.searches.clear();
         }
-        // Forget the container's addresses if it has restarted, stopped, left a network or changed its published ports.
-        // Joining another network leaves them valid.
-        if (!sameRun
-                || !container.state().runs()
-                || !container
-                        .networking()
-                        .networks()
-                        .containsAll(before.networking().networks())
-                || !container
-                        .networking()
-                        .published()
-                        .equals(before.networking().published())
-                || !container
-                        .networking()
-                        .publishedUdp()
-                        .equals(before.networking().publishedUdp())) {
-            entry.forgetPaths();
+    }
+
+    /** Returns the address of a container's port, or empty if it is not ready for requests. No address leaves the table otherwise. */
+    private Optional<Place> placeOf(Entry entry, int port, boolean udp) {
+        return holderFor(entry)
+                .flatMap(holder -> Optional.ofNullable(entry.searches.get(new PortNumber(port, udp)))
+                        .flatMap(Search::found)
+                        .filter(path -> path.leadsTo(holder.networking(), port, udp)))
+                .map(path -> new Place(path, entry.container.state() == State.RUNNING));
+    }
+
+    private Optional<Place> placeOf(Entry entry, Labelled application) {
+        Application config = application.config();
+        return placeOf(entry, config.applicationPort(), !config.protocol().usesTcp());
+    }
+
+    /** Returns the container whose addresses lead to a running container, unless later news contradicts its description. */
+    private Optional<Container> holderFor(Entry entry) {
+        return holders.holderFor(entry.container)
+                .map(holder -> entries.get(holder.id()))
+                .filter(holder -> entry.isUp() && !holder.outdated)
+                .filter(holder -> !holder.doubted || holders.rivalsOf(holder.container).isEmpty())
+                .map(holder -> holder.container);
+    }
+
+    /** Returns the IDs of the containers whose descriptions a newer description contradicts. Call this before {@link #put}. */
+    List<String> contradictedBy(Container described) {
+        return described.equals(containers.get(described.id()))
+                ? List.of()
+                : holders.rivalsOf(described).stream().map(Container::id).toList();
+    }
+
+    /** Records that a container may have lost an address. Until the next {@link #put}, it yields to any other claimant. */
+    void doubt(String id) {
+        Entry entry = entries.get(id);
+        if (entry != null) {
+            entry.doubted = true;
         }
     }
 
     void remove(String id, Instant now) {
         Entry removed = entries.remove(id);
+        containers.remove(id);
         if (removed != null && !checked(removed).applications().isEmpty()) {
             deleted.add(new Deleted(removed.container, removed.labels, now));
         }
@@ -345,7 +365,7 @@ final class ContainerTable {
         if (entry != null) {
             entry.outdated = true;
             entry.signalled = null;
-            entry.forgetPaths();
+            entry.searches.clear();
         }
     }
 
@@ -355,7 +375,7 @@ final class ContainerTable {
     }
 
     List<Container> containers() {
-        return entries.values().stream().map(entry -> entry.container).toList();
+        return List.copyOf(containers.values());
     }
 
     /** Returns the container ports for which no reachable address is known yet. */
@@ -368,26 +388,30 @@ final class ContainerTable {
                             application.config().applicationPort(),
                             !application.config().protocol().usesTcp()))
                     .filter(port ->
-                            entry.isUp() && !isUnconfirmed(entry) && !entry.networkPaths.containsKey(port.number()))
+                            !isUnconfirmed(entry) && isUnreached(entry, port.number(), port.udp()))
                     .forEach(ports::add);
         }
         for (ContainerTarget target : targets) {
             entryOf(target)
-                    .filter(entry -> entry.isUp() && !entry.networkPaths.containsKey(target.port()))
+                    .filter(entry -> isUnreached(entry, target.port(), target.udp()))
                     .ifPresent(entry -> ports.add(new Port(entry.container, target.port(), target.udp())));
         }
         return ports;
     }
 
+    private boolean isUnreached(Entry entry, int port, boolean udp) {
+        return holderFor(entry).isPresent() && placeOf(entry, port, udp).isEmpty();
+    }
+
     /** Returns the TCP ports that have an address. */
     Map<Port, NetworkPath> reached() {
         Map<Port, NetworkPath> reached = new HashMap<>();
-        entries.values()
-                .forEach(entry -> entry.networkPaths.forEach((number, path) -> {
-                    if (!entry.udpPorts.contains(number)) {
-                        reached.put(new Port(entry.container, number, false), path);
-                    }
-                }));
+        for (Entry entry : entries.values()) {
+            for (PortNumber port : entry.searches.keySet()) {
+                placeOf(entry, port.number(), false)
+                        .ifPresent(place -> reached.put(new Port(entry.container, port.number(), false), place.networkPath()));
+            }
+        }
         return reached;
     }
 
@@ -400,7 +424,7 @@ final class ContainerTable {
     Map<ContainerTarget, Place> targetAddresses() {
         Map<ContainerTarget, Place> found = new HashMap<>();
         for (ContainerTarget target : targets) {
-            entryOf(target).flatMap(entry -> entry.placeOf(target.port())).ifPresent(place -> found.put(target, place));
+            entryOf(target).flatMap(entry -> placeOf(entry, target.port(), target.udp())).ifPresent(place -> found.put(target, place));
         }
         return found;
     }
@@ -431,11 +455,7 @@ final class ContainerTable {
     void searched(Port port, List<NetworkPath> tried, Optional<NetworkPath> found) {
         Entry entry = entries.get(port.container().id());
         if (entry != null && entry.isUp() && entry.container.equals(port.container())) {
-            entry.tried.put(port.number(), tried);
-            if (port.udp()) {
-                entry.udpPorts.add(port.number());
-            }
-            found.ifPresent(networkPath -> entry.networkPaths.put(port.number(), networkPath));
+            entry.searches.put(new PortNumber(port.number(), port.udp()), new Search(tried, found));
         }
     }
 
@@ -479,7 +499,7 @@ final class ContainerTable {
                         definition(
                                 entry.container,
                                 application,
-                                entry.placeOf(application.config().applicationPort())),
+                                placeOf(entry, application)),
                         entry.container,
                         labels));
                 trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
@@ -490,21 +510,21 @@ final class ContainerTable {
         Collections.reverse(definitions);
         targets.forEach(target -> problemOf(target, now).ifPresent(problems::add));
 
-        Map<String, List<String>> containers = new HashMap<>();
+        Map<String, List<String>> toStop = new HashMap<>();
         byApplication.forEach((name, replicas) -> {
             boolean sleeps = replicas.stream().anyMatch(Entry::maySleep);
             // A request wakes a stopped container, but the engine refuses to start a paused one.
             if (!sleeps || replicas.get(replicas.size() - 1).container.state() == State.PAUSED) {
                 stopped(name, replicas, now).ifPresent(problems::add);
             }
-            containers.put(
+            toStop.put(
                     name,
                     replicas.stream()
                             .filter(entry -> entry.maySleep() == sleeps)
                             .map(entry -> entry.container.id())
                             .toList());
         });
-        return new Result(definitions, problems.stream().distinct().toList(), containers);
+        return new Result(definitions, problems.stream().distinct().toList(), toStop);
     }
 
     /** Ends the timers that have expired. A timer that began in the future restarts, because the clock was set back. */
@@ -514,7 +534,7 @@ final class ContainerTable {
             entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
             if (entry.signalled != null && !now.isBefore(entry.signalled.plus(SIGNAL_IGNORED))) {
                 entry.signalled = null;
-                entry.forgetPaths();
+                entry.searches.clear();
             }
             deleted.removeIf(gone -> gone.labels().service().equals(entry.labels.service()));
         }
@@ -529,7 +549,7 @@ final class ContainerTable {
         Set<String> next = new HashSet<>();
         present.forEach((entry, labels) -> labels.applications().stream()
                 .filter(application ->
-                        entry.placeOf(application.config().applicationPort()).isPresent())
+                        placeOf(entry, application).isPresent())
                 .forEach(application -> next.add(application.config().name())));
         ready.forEach(name -> interruptions.put(name, now));
         interruptions.keySet().removeAll(next);
@@ -591,6 +611,14 @@ final class ContainerTable {
                 code.of(arg("container", UntrustedText.printable(newest.container.name())), arg("application", name)));
     }
 
+    private Problem lostNetwork(Container container, String application) {
+        String name = UntrustedText.printable(container.name());
+        return holders.ownerOf(container)
+                .map(owner -> HostingProblem.CONTAINER_NETWORK_LOST.of(
+                        arg("container", name), arg("application", application), arg("owner", UntrustedText.printable(owner.name()))))
+                .orElseGet(() -> HostingProblem.CONTAINER_NETWORK_DELETED.of(arg("container", name), arg("application", application)));
+    }
+
     private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {
         String name = target.application();
         String container = UntrustedText.printable(entry.container.name());
@@ -598,7 +626,11 @@ final class ContainerTable {
         boolean tcp = !target.udp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SILENT));
-        List<NetworkPath> tried = entry.isUp() && !entry.networkPaths.containsKey(port) ? entry.tried.get(port) : null;
+        if (entry.isUp() && holders.holderFor(entry.container).isEmpty()) {
+            return Optional.of(lostNetwork(entry.container, name));
+        }
+        Search search = entry.searches.get(new PortNumber(port, target.udp()));
+        List<NetworkPath> tried = entry.isUp() && search != null && search.found().isEmpty() ? search.tried() : null;
         if (tried == null && (state == State.UNHEALTHY || (state == State.STARTING && late))) {
             HostingProblem code = state == State.UNHEALTHY
                     ? HostingProblem.CONTAINER_UNHEALTHY

@@ -27,6 +27,7 @@ import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -225,6 +226,20 @@ public final class ContainerWatcher implements AutoCloseable {
         return containers.stream()
                 .filter(container -> !networks.isOwn(container))
                 .toList();
+    }
+
+    /**
+     * Returns the name of the only other container that a host stands for. Returns empty while the engine is away.
+     *
+     * @param addresses what the host resolves to. If there are none, the host must be the container's name, which does
+     *     not resolve outside the engine's networks or while the container is stopped
+     */
+    public Optional<String> containerAt(String host, List<InetAddress> addresses) {
+        List<Container> others = otherContainers();
+        List<Container> found = addresses.isEmpty()
+                ? others.stream().filter(container -> container.name().equalsIgnoreCase(host)).toList()
+                : new AddressHolders(others).holdersOf(addresses);
+        return found.size() == 1 && !hasEngineOutage() ? Optional.of(found.get(0).name()) : Optional.empty();
     }
 
     /** Returns all containers of the engine, with or without labels. */
@@ -489,6 +504,8 @@ public final class ContainerWatcher implements AutoCloseable {
             }
         } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
             table.signalled(id, Container.signal(signal.orElse("")), clock.instant());
+        } else if (action.equals("disconnect")) {
+            table.doubt(id);
         }
         toInspect.add(id);
         update();
@@ -582,9 +599,13 @@ public final class ContainerWatcher implements AutoCloseable {
         boolean current = !staleInspections.remove(id);
         if (failure != null) {
             undescribed.put(id, reason(failure));
+            table.doubt(id);
         } else if (description.isEmpty()) {
             table.remove(id, clock.instant());
         } else if (current) {
+            if (firstScanDone) {
+                toInspect.addAll(table.contradictedBy(description.get().container()));
+            }
             table.put(description.get().container(), description.get().image(), clock.instant());
             table.setOwnNetwork(networks().ownNetwork(table.containers()).map(Container.Network::name));
         }

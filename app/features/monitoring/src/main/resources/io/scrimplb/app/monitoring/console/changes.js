@@ -70,7 +70,7 @@ export async function save(steps, comment) {
   } finally {
     refresh();
   }
-  const { message } = answers[answers.length - 1];
+  const { notes, message = notes?.join('; ') } = answers[answers.length - 1];
   const { document } = steps[0];
   notify(
     message ? `${comment}: ${message}` : `${comment}: done`,

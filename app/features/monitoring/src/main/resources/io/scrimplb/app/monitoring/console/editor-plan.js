@@ -1,6 +1,6 @@
 // Reads what the editor begins with, and turns its fields into the steps that save them.
-import { applicationPath, find, read, readDocument, readFile, send } from './api.js';
-import { list } from './format.js';
+import { applicationPath, filePath, find, read, readDocument, readFile, send } from './api.js';
+import { list, words } from './format.js';
 import {
   accessOverride,
   acmeStep,
@@ -154,14 +154,39 @@ function fileStep(values, start, hashOf) {
   const changed = Object.entries(keysOf(values)).filter(
     ([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]),
   );
+  // The flag has room for only one address.
+  const isList = /:\d+[\s,]/.test(target);
+  if (isList) changed.push(['port', null], ['address', words(target)]);
   return (
     (target || changed.length > 0) &&
     step({
-      application: `${values.name}=${target}`,
+      application: `${values.name}=${isList ? '' : target}`,
       settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])),
       revision: start.file.revision,
     })
   );
+}
+
+/**
+ * The step that saves a new address as an application of this machine, if it would mean another server elsewhere.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ * @param {Api.Keys} keys the whole application
+ * @returns {Promise<Step | null>}
+ */
+async function localAddressStep({ name, place, target }, start, keys) {
+  if (place !== 'address' || target === start.values.target) return null;
+  const query = new URLSearchParams(words(target).map(address => ['address', address]));
+  if (!(await read(`address-scope?${query}`)).local) return null;
+  if (!(await read('session')).owner) {
+    if (start.machines.filter(machine => machine.role !== 'backend').length < 2) return null;
+    throw new Error(`${target} is a different server on each load balancer. Run 'scrimp add' on its machine.`);
+  }
+  const revision = start.document?.revision?.replaceAll('"', '');
+  return start.document
+    ? { method: 'PUT', path: filePath(name), body: { text: JSON.stringify(keys), revision } }
+    : { method: 'POST', path: 'local-applications', body: { application: name, settings: keys } };
 }
 
 /**
@@ -205,6 +230,8 @@ export async function plan(values, start, wantsHttps, hashes) {
     ...settings,
     ...(start.access && accessOverride(settings, before, start.access)),
   };
+  const local = await localAddressStep(values, start, body);
+  if (local) return [wantsHttps && acmeStep(values.email), local].filter(Boolean);
   return [
     !inFile &&
       JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },

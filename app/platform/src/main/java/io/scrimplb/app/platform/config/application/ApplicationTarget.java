@@ -44,6 +44,16 @@ public final class ApplicationTarget {
         }
     }
 
+    /** Returns the host of {@code HOST:PORT} or of a URL, or empty for any other text. */
+    public static Optional<String> host(String text) {
+        try {
+            Optional<TargetUrl> url = TargetUrl.parse(text);
+            return Optional.of((url.isPresent() ? url.get().address() : NetworkTypes.HOST_PORT.parse(text)).host());
+        } catch (BadValueException bad) {
+            return Optional.empty();
+        }
+    }
+
     /** Returns whether the target is a directory or a Unix socket. */
     public static boolean isOnDisk(String target) {
         return target.startsWith("/") || target.startsWith(LocalTargetSchema.UNIX);

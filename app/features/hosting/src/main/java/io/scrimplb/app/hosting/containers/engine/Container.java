@@ -77,7 +77,27 @@ public record Container(
             String mode,
             List<Network> networks,
             Map<Integer, List<InetSocketAddress>> published,
-            Map<Integer, List<InetSocketAddress>> publishedUdp) {}
+            Map<Integer, List<InetSocketAddress>> publishedUdp) {
+        private static final String SHARED = "container:";
+
+        /** Returns the ID or name of the container whose network this one shares. */
+        public Optional<String> owner() {
+            return mode.startsWith(SHARED) ? Optional.of(mode.substring(SHARED.length())) : Optional.empty();
+        }
+
+        public boolean isHost() {
+            return mode.equals("host");
+        }
+
+        public List<InetAddress> addresses() {
+            return networks.stream().map(Network::address).toList();
+        }
+
+        /** Returns the addresses on the engine's host at which a port of the container is published. */
+        public List<InetSocketAddress> bindingsOf(int port, boolean udp) {
+            return (udp ? publishedUdp : published).getOrDefault(port, List.of());
+        }
+    }
 
     /** A container's address and gateway in one network. */
     public record Network(String name, InetAddress address, Optional<InetAddress> gateway) {}

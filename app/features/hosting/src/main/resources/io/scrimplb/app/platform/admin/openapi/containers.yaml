@@ -22,3 +22,19 @@ paths:
                         ports: {type: array, items: {type: integer}, description: The exposed TCP ports}
                         applications: {type: array, items: {type: string}, description: The applications that lead to the container}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/address-scope:
+    get:
+      summary: Whether a target has a meaning only on this machine, like a loopback address or the name of a container
+      parameters:
+        - {name: address, in: query, description: "`HOST:PORT` or a URL. Repeatable", schema: {type: string}}
+      responses:
+        "200":
+          description: The answer for all given addresses
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [local]
+                properties:
+                  local: {type: boolean, description: Whether one of them belongs in an application of this machine instead of the shared configuration}
+        default: {$ref: "#/components/responses/Error"}
