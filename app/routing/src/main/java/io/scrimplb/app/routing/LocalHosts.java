@@ -24,7 +24,8 @@ public record LocalHosts(List<AddressRange> containerNetworks) {
      * @param addresses what it resolves to; may be empty
      */
     public boolean contains(String host, List<InetAddress> addresses) {
-        return NAMES.contains(host.toLowerCase(Locale.ROOT)) || addresses.stream().anyMatch(this::contains);
+        return NAMES.contains(host.toLowerCase(Locale.ROOT))
+                || addresses.stream().anyMatch(this::contains);
     }
 
     private boolean contains(InetAddress address) {

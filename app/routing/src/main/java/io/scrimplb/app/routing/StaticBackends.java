@@ -146,10 +146,13 @@ public final class StaticBackends implements AutoCloseable {
             HostPort address = addressOf(backend);
             if (local.contains(address.host(), hosts.resolution(address).addresses())) {
                 ApplicationFlag flag = ApplicationFlag.of(backend);
-                String target = new ApplicationFlag(flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of()).text();
+                String target = new ApplicationFlag(
+                                flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of())
+                        .text();
                 warnings.putIfAbsent(
                         backend.name(),
-                        RoutingProblem.SHARED_ADDRESS_LOCAL.about(backend.name(), arg("address", address), arg("target", target)));
+                        RoutingProblem.SHARED_ADDRESS_LOCAL.about(
+                                backend.name(), arg("address", address), arg("target", target)));
             }
         }
         return List.copyOf(warnings.values());

@@ -250,7 +250,9 @@ class ContainerProtectionIT {
 
         engine.state("vpn", "exited", "die");
         up("vault", FIRST, "scrimp.domains=vault.test", PASSWORD);
-        Waiting.until("the vault is known", () -> HttpClientConnection.get(listenPort, "vault.test", "/").status() == 401);
+        Waiting.until(
+                "the vault is known",
+                () -> HttpClientConnection.get(listenPort, "vault.test", "/").status() == 401);
 
         assertThat(status("/")).isEqualTo(503);
         awaitProblem(balancer, "has lost the network of vpn");

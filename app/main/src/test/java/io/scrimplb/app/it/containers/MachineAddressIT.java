@@ -104,13 +104,21 @@ class MachineAddressIT {
     @Test
     void theConsoleLearnsWhichAddressesBelongToThisMachine() throws Exception {
         for (String local : List.of(
-                "127.0.0.1:1", "http://LOCALHOST", "%5B::1%5D:1", "0.0.0.0:1", "blog-web-1:1", "host.docker.internal:1")) {
-            assertThat(send("GET", "address-scope?address=printer:1&address=" + local, "").body())
+                "127.0.0.1:1",
+                "http://LOCALHOST",
+                "%5B::1%5D:1",
+                "0.0.0.0:1",
+                "blog-web-1:1",
+                "host.docker.internal:1")) {
+            assertThat(send("GET", "address-scope?address=printer:1&address=" + local, "")
+                            .body())
                     .as(local)
                     .contains("true");
         }
         for (String other : List.of("printer:1", "192.0.2.1:1", "unknown:1", "invalid")) {
-            assertThat(send("GET", "address-scope?address=" + other, "").body()).as(other).contains("false");
+            assertThat(send("GET", "address-scope?address=" + other, "").body())
+                    .as(other)
+                    .contains("false");
         }
     }
 
@@ -122,7 +130,8 @@ class MachineAddressIT {
         site.balancer(config -> configure(config, "second"));
         Waiting.until("the warning", () -> problems().contains("shared-address-local"));
         String arguments = problems().replaceFirst(".*'scrimp (add [^']*).*", "$1") + " -c " + balancer.file();
-        var command = rig.scrimp(arguments.replaceAll("[\\\\\"]", "").split(" ")).run();
+        var command =
+                rig.scrimp(arguments.replaceAll("[\\\\\"]", "").split(" ")).run();
 
         assertThat(command.awaitExit()).as(command::report).isZero();
         Waiting.until("the warning ends", () -> !problems().contains("shared-address-local"));
@@ -142,7 +151,9 @@ class MachineAddressIT {
         assertThat(file).doesNotExist();
         assertThat(status()).isEqualTo(403);
 
-        assertThat(change("blog", "{\"address\": [\"localhost:1\", \"unix:/run/x.sock\"]}").statusCode()).isEqualTo(422);
+        assertThat(change("blog", "{\"address\": [\"localhost:1\", \"unix:/run/x.sock\"]}")
+                        .statusCode())
+                .isEqualTo(422);
         assertThat(change("blog=web:" + port, "{}").statusCode()).isEqualTo(200);
         assertThat(file).content().contains("container: blog-web-1", "compress");
         assertThat(status()).isEqualTo(403);
@@ -171,7 +182,8 @@ class MachineAddressIT {
     }
 
     private HttpResponse<String> change(String flag, String settings) throws Exception {
-        return send("POST", "local-applications", "{\"application\": \"%s\", \"settings\": %s}".formatted(flag, settings));
+        return send(
+                "POST", "local-applications", "{\"application\": \"%s\", \"settings\": %s}".formatted(flag, settings));
     }
 
     private HttpResponse<String> send(String method, String path, String body) throws Exception {

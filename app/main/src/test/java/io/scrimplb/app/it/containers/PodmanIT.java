@@ -188,10 +188,20 @@ class PodmanIT {
         fabric.server("host", 11);
         Podman podman = new Podman(rig, fabric, "host", directory);
         podman.image("wiki", SLEEPER);
-        podman.image("idle", "import os, signal; signal.signal(signal.SIGTERM, lambda *ignored: os._exit(0)); signal.pause()");
-        podman.command("pod", "create", "--name=pod", "--share=net", "--share-parent=false", "--infra-name=infra",
-                "--infra-image=idle", "--infra-command=/usr/bin/python3 /app.py", "--volume=/usr:/usr:ro");
-        podman.command("create", "--name=wiki", "--pod=pod", "--label=scrimp.domains=wiki.test", "wiki");
+        podman.image(
+                "idle",
+                "import os, signal; signal.signal(signal.SIGTERM, lambda *ignored: os._exit(0)); signal.pause()");
+        podman.command(
+                "pod",
+                "create",
+                "--name=pod",
+                "--share=net",
+                "--share-parent=false",
+                "--infra-name=infra",
+                "--infra-image=idle",
+                "--infra-command=/usr/bin/python3 /app.py",
+                "--volume=/usr:/usr:ro");
+        podman.command("create", "--name=wiki", "--pod=pod", "--label=scrimp.domains=wiki.test", "--label=scrimp.port=80", "wiki");
         podman.command("pod", "start", "pod");
         Scrimp balancer = balancerWithContainers(fabric, podman);
         awaitWiki(fabric);
@@ -206,7 +216,11 @@ class PodmanIT {
     private void awaitWiki(Fabric fabric) {
         List<String> curl = new ArrayList<>(fabric.on("host"));
         curl.addAll(List.of("curl", "--fail", "--noproxy", "*", "--header", "Host: wiki.test", "http://127.0.0.1/"));
-        Waiting.until("the wiki answers", () -> rig.installed("env", "coreutils", directory, Map.of(), curl.toArray(String[]::new)).awaitExit() == 0);
+        Waiting.until(
+                "the wiki answers",
+                () -> rig.installed("env", "coreutils", directory, Map.of(), curl.toArray(String[]::new))
+                                .awaitExit()
+                        == 0);
     }
 
     @Test

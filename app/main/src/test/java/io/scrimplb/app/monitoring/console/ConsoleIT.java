@@ -278,7 +278,9 @@ class ConsoleIT {
         assertThat(new ObjectMapper()
                         .<ObjectNode>valueToTree(new Yaml().load(yaml))
                         .<JsonNode>without("name"))
-                .isEqualTo(new ObjectMapper().readTree(cluster.send("GET", "local-applications/notes", "")).get("keys"));
+                .isEqualTo(new ObjectMapper()
+                        .readTree(cluster.send("GET", "local-applications/notes", ""))
+                        .get("keys"));
         Browser.until("the password lets in", () -> served("notes", ANNA).startsWith("HTTP/1.1 200"));
         assertThat(served("notes", ANNA)).containsIgnoringCase("x-frame-options: DENY");
         assertThat(served("notes")).startsWith("HTTP/1.1 401");

@@ -17,7 +17,8 @@ class LocalAddressConsoleIT {
         try (ConsoleCluster machine = new ConsoleCluster(directory, config -> {});
                 Browser browser = Browser.start()) {
             String loopback = "127.0.0.1:" + machine.application();
-            machine.send("PUT", "config/static-backends/old", "{\"address\": \"192.0.2.1:80\", \"domains\": \"old.test\"}");
+            machine.send(
+                    "PUT", "config/static-backends/old", "{\"address\": \"192.0.2.1:80\", \"domains\": \"old.test\"}");
             browser.open(machine.url());
             browser.click("summary");
             browser.type("[name=token]", ConsoleCluster.TOKEN);

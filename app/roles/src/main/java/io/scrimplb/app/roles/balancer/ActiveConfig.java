@@ -139,7 +139,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     private boolean hasOtherBalancers() {
-        return control.status().registry().members().stream().filter(member -> member.role() == Role.LOAD_BALANCER).count() > 1;
+        return control.status().registry().members().stream()
+                        .filter(member -> member.role() == Role.LOAD_BALANCER)
+                        .count()
+                > 1;
     }
 
     @Override

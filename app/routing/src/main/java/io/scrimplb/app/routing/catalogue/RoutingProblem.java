@@ -223,11 +223,12 @@ public enum RoutingProblem implements ProblemCode {
             "{machine} cannot resolve {name}",
             "The host name no longer resolves, so its last known addresses remain in use.",
             "Correct the name in static-backends, or fix the DNS server.")),
-    SHARED_ADDRESS_LOCAL(warning(
-            "application",
-            "{name} leads to a different server on each load balancer",
-            "Each load balancer sends its requests to {address} on its own machine, where another application may run.",
-            "On the load balancer where it runs, make that its only target with 'scrimp add {target}'. Or give it an address that is the same for all machines.")),
+    SHARED_ADDRESS_LOCAL(
+            warning(
+                    "application",
+                    "{name} leads to a different server on each load balancer",
+                    "Each load balancer sends its requests to {address} on its own machine, where another application may run.",
+                    "On the load balancer where it runs, make that its only target with 'scrimp add {target}'. Or give it an address that is the same for all machines.")),
     DIRECTORIES_UNSUPPORTED(error(
             Subject.APPLICATION,
             "{name} cannot be served",

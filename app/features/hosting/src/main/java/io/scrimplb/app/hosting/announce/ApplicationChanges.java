@@ -95,7 +95,8 @@ public final class ApplicationChanges implements MembershipEvents {
      *     destination set earlier by {@code scrimp deploy}
      * @param notes one line for each way in which the file differs from what the user typed
      */
-    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget, List<String> notes) {
+    public record Change(
+            String name, ApplicationFile before, ApplicationFile after, boolean setsTarget, List<String> notes) {
         Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
             this(name, before, after, setsTarget, List.of());
         }
@@ -272,7 +273,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             // The file was valid, so any path outside allowed-dirs comes from the caller.
-            Change change = checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+            Change change =
+                    checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
             return setsTarget ? withContainer(change) : change;
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
@@ -290,10 +292,12 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         Application typed = endpoints.get(0);
         ApplicationFile after = change.after()
-                .with(ApplicationFlag.parseChange(change.name() + "=" + typed.applicationPort()), Json.object().put("container", container.get()))
+                .with(
+                        ApplicationFlag.parseChange(change.name() + "=" + typed.applicationPort()),
+                        Json.object().put("container", container.get()))
                 .withMissingDirsAllowed();
-        String note = change.name() + " follows the container " + container.get() + " instead of the host name " + typed.host()
-                + ", so requests wait while it is re-created";
+        String note = change.name() + " follows the container " + container.get() + " instead of the host name "
+                + typed.host() + ", so requests wait while it is re-created";
         return checked(new Change(change.name(), change.before(), after, change.setsTarget(), List.of(note)));
     }
 
@@ -393,7 +397,10 @@ public final class ApplicationChanges implements MembershipEvents {
     public synchronized Placement apply(Change change) throws RefusedException {
         List<Path> paths = change.namesPathOrUnit() ? change.after().missingAllowedDirs() : List.of();
         try {
-            return saveAndAwait(change, Stream.concat(change.notes().stream(), files.allow(paths).stream()).toList());
+            return saveAndAwait(
+                    change,
+                    Stream.concat(change.notes().stream(), files.allow(paths).stream())
+                            .toList());
         } catch (IOException e) {
             throw new RefusedException("allowed-dirs cannot be extended: " + IoErrorText.text(e));
         } catch (RefusedException e) {

@@ -49,7 +49,8 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
         String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
-            return changes.ask(Inquiry.Question.SERVING, parse(before.key(), content).get(0));
+            return changes.ask(
+                    Inquiry.Question.SERVING, parse(before.key(), content).get(0));
         } catch (RefusedException e) {
             save(before.key(), Optional.of(before.content()), saved, author);
             throw e;
@@ -67,14 +68,18 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         // Apart from its container, the file may have no more than a document, which can name no paths of this machine.
         List<Application> endpoints = parse(before.key(), content.deepCopy().without("container"));
         var unused = changes.ask(Inquiry.Question.ADDING, endpoints.get(0));
-        boolean isNew = setsTarget || !targets(endpoints).equals(targets(read(before.key(), before.content()).config().staticBackends()));
+        boolean isNew = setsTarget
+                || !targets(endpoints)
+                        .equals(targets(
+                                read(before.key(), before.content()).config().staticBackends()));
         if (!content.has("container") && !(isNew && endpoints.stream().anyMatch(this::isLocal))) {
             return Optional.empty();
         }
         String name = before.key().name();
         Optional<ApplicationFile> other = changes.file(name);
         if (other.isPresent()) {
-            throw new RefusedException("it is also defined in " + other.get().path() + "; to use only that file, run: scrimp remove " + name);
+            throw new RefusedException("it is also defined in " + other.get().path()
+                    + "; to use only that file, run: scrimp remove " + name);
         }
         Change move = changes.plan(ApplicationFlag.parseChange(name), content);
         if (ContainerBridges.IS_BRIDGED) {
@@ -108,8 +113,9 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
             return changes.apply(move);
         } catch (RefusedException e) {
             save(before.key(), Optional.of(before.content()), Edit.NO_DOCUMENT, author);
-            throw new RefusedException("it could not become an application of this machine. If you are also removing its protection,"
-                    + " change the target first. The reason: " + e.getMessage());
+            throw new RefusedException(
+                    "it could not become an application of this machine. If you are also removing its protection,"
+                            + " change the target first. The reason: " + e.getMessage());
         }
     }
 

@@ -23,7 +23,9 @@ public final class TargetHosts {
     public boolean isLocal(String host) {
         List<InetAddress> addresses = resolve(host);
         return LocalHosts.read().contains(host, addresses)
-                || containers.flatMap(watcher -> watcher.containerAt(host, addresses)).isPresent();
+                || containers
+                        .flatMap(watcher -> watcher.containerAt(host, addresses))
+                        .isPresent();
     }
 
     /**

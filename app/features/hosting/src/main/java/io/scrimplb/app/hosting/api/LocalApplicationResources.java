@@ -220,7 +220,8 @@ public final class LocalApplicationResources {
                     : save(
                             request,
                             stored,
-                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings), !flag.target().isEmpty(),
+                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
+                            !flag.target().isEmpty(),
                             wanted.revision());
         });
     }
@@ -234,7 +235,8 @@ public final class LocalApplicationResources {
                 return save(
                         request,
                         stored,
-                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()), false,
+                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
+                        false,
                         wanted.revision());
             }
             ApplicationFile file =
@@ -275,7 +277,12 @@ public final class LocalApplicationResources {
         return Reply.json(200, new Added(change.replaces(), served.urls(), served.localHttps(), served.notes(), path));
     }
 
-    private Reply save(AdminRequest request, Stored before, Supplier<ObjectNode> changed, boolean setsTarget, Optional<String> revision)
+    private Reply save(
+            AdminRequest request,
+            Stored before,
+            Supplier<ObjectNode> changed,
+            boolean setsTarget,
+            Optional<String> revision)
             throws ApplicationChanges.RefusedException {
         String place = before.key().toString();
         if (revision.filter(seen -> !seen.equals(before.revision())).isPresent()) {
@@ -287,7 +294,12 @@ public final class LocalApplicationResources {
             return validated();
         }
         if (move.isPresent()) {
-            return saved(request, move.get(), documents.orElseThrow().move(before, move.get(), request.caller().name()));
+            return saved(
+                    request,
+                    move.get(),
+                    documents
+                            .orElseThrow()
+                            .move(before, move.get(), request.caller().name()));
         }
         Placement served =
                 documents.orElseThrow().apply(before, content, request.caller().name());

@@ -38,15 +38,20 @@ record AddressHolders(Collection<Container> all) {
 
     /** Returns the container that the given one names as its network. */
     Optional<Container> ownerOf(Container container) {
-        return container.networking().owner().flatMap(owner -> all.stream()
-                .filter(other -> other.id().equals(owner) || other.name().equals(owner))
-                .max(Comparator.comparing(Container::created)));
+        return container
+                .networking()
+                .owner()
+                .flatMap(owner -> all.stream()
+                        .filter(other ->
+                                other.id().equals(owner) || other.name().equals(owner))
+                        .max(Comparator.comparing(Container::created)));
     }
 
     /** Returns the containers that hold every one of the addresses. */
     List<Container> holdersOf(List<InetAddress> addresses) {
         return all.stream()
-                .filter(container -> hasOwnNetwork(container) && container.networking().addresses().containsAll(addresses))
+                .filter(container -> hasOwnNetwork(container)
+                        && container.networking().addresses().containsAll(addresses))
                 .toList();
     }
 
@@ -62,7 +67,8 @@ record AddressHolders(Collection<Container> all) {
     }
 
     private static boolean hasOwnNetwork(Container container) {
-        return container.state() != Container.State.STOPPED && container.networking().owner().isEmpty();
+        return container.state() != Container.State.STOPPED
+                && container.networking().owner().isEmpty();
     }
 
     private static boolean overlap(Container.Networking first, Container.Networking second) {
@@ -72,6 +78,9 @@ record AddressHolders(Collection<Container> all) {
     }
 
     private static List<Integer> hostPorts(Map<Integer, List<InetSocketAddress>> published) {
-        return published.values().stream().flatMap(List::stream).map(InetSocketAddress::getPort).toList();
+        return published.values().stream()
+                .flatMap(List::stream)
+                .map(InetSocketAddress::getPort)
+                .toList();
     }
 }

@@ -117,8 +117,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 onLink(network.address(), port).ifPresent(networkPaths::add);
             }
         }
-        for (InetSocketAddress bound :
-                networking.bindingsOf(port, udp)) {
+        for (InetSocketAddress bound : networking.bindingsOf(port, udp)) {
             InetAddress host = bound.getAddress();
             if (!host.isAnyLocalAddress()) {
                 if (inside.isEmpty() || !host.isLoopbackAddress()) {

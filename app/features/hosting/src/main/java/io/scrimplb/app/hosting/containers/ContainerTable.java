@@ -231,7 +231,8 @@ final class ContainerTable {
         return holders.holderFor(entry.container)
                 .map(holder -> entries.get(holder.id()))
                 .filter(holder -> entry.isUp() && !holder.outdated)
-                .filter(holder -> !holder.doubted || holders.rivalsOf(holder.container).isEmpty())
+                .filter(holder ->
+                        !holder.doubted || holders.rivalsOf(holder.container).isEmpty())
                 .map(holder -> holder.container);
     }
 
@@ -387,8 +388,7 @@ final class ContainerTable {
                             entry.container,
                             application.config().applicationPort(),
                             !application.config().protocol().usesTcp()))
-                    .filter(port ->
-                            !isUnconfirmed(entry) && isUnreached(entry, port.number(), port.udp()))
+                    .filter(port -> !isUnconfirmed(entry) && isUnreached(entry, port.number(), port.udp()))
                     .forEach(ports::add);
         }
         for (ContainerTarget target : targets) {
@@ -409,7 +409,8 @@ final class ContainerTable {
         for (Entry entry : entries.values()) {
             for (PortNumber port : entry.searches.keySet()) {
                 placeOf(entry, port.number(), false)
-                        .ifPresent(place -> reached.put(new Port(entry.container, port.number(), false), place.networkPath()));
+                        .ifPresent(place ->
+                                reached.put(new Port(entry.container, port.number(), false), place.networkPath()));
             }
         }
         return reached;
@@ -424,7 +425,9 @@ final class ContainerTable {
     Map<ContainerTarget, Place> targetAddresses() {
         Map<ContainerTarget, Place> found = new HashMap<>();
         for (ContainerTarget target : targets) {
-            entryOf(target).flatMap(entry -> placeOf(entry, target.port(), target.udp())).ifPresent(place -> found.put(target, place));
+            entryOf(target)
+                    .flatMap(entry -> placeOf(entry, target.port(), target.udp()))
+                    .ifPresent(place -> found.put(target, place));
         }
         return found;
     }
@@ -496,10 +499,7 @@ final class ContainerTable {
             for (Labelled application : labels.applications()) {
                 String name = application.config().name();
                 definitions.add(withOrigin(
-                        definition(
-                                entry.container,
-                                application,
-                                placeOf(entry, application)),
+                        definition(entry.container, application, placeOf(entry, application)),
                         entry.container,
                         labels));
                 trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
@@ -548,8 +548,7 @@ final class ContainerTable {
     private void followReadiness(Map<Entry, ContainerLabels> present, Instant now) {
         Set<String> next = new HashSet<>();
         present.forEach((entry, labels) -> labels.applications().stream()
-                .filter(application ->
-                        placeOf(entry, application).isPresent())
+                .filter(application -> placeOf(entry, application).isPresent())
                 .forEach(application -> next.add(application.config().name())));
         ready.forEach(name -> interruptions.put(name, now));
         interruptions.keySet().removeAll(next);
@@ -615,8 +614,11 @@ final class ContainerTable {
         String name = UntrustedText.printable(container.name());
         return holders.ownerOf(container)
                 .map(owner -> HostingProblem.CONTAINER_NETWORK_LOST.of(
-                        arg("container", name), arg("application", application), arg("owner", UntrustedText.printable(owner.name()))))
-                .orElseGet(() -> HostingProblem.CONTAINER_NETWORK_DELETED.of(arg("container", name), arg("application", application)));
+                        arg("container", name),
+                        arg("application", application),
+                        arg("owner", UntrustedText.printable(owner.name()))))
+                .orElseGet(() -> HostingProblem.CONTAINER_NETWORK_DELETED.of(
+                        arg("container", name), arg("application", application)));
     }
 
     private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {
@@ -630,7 +632,8 @@ final class ContainerTable {
             return Optional.of(lostNetwork(entry.container, name));
         }
         Search search = entry.searches.get(new PortNumber(port, target.udp()));
-        List<NetworkPath> tried = entry.isUp() && search != null && search.found().isEmpty() ? search.tried() : null;
+        List<NetworkPath> tried =
+                entry.isUp() && search != null && search.found().isEmpty() ? search.tried() : null;
         if (tried == null && (state == State.UNHEALTHY || (state == State.STARTING && late))) {
             HostingProblem code = state == State.UNHEALTHY
                     ? HostingProblem.CONTAINER_UNHEALTHY

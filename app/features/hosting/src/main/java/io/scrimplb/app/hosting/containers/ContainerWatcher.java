@@ -237,9 +237,13 @@ public final class ContainerWatcher implements AutoCloseable {
     public Optional<String> containerAt(String host, List<InetAddress> addresses) {
         List<Container> others = otherContainers();
         List<Container> found = addresses.isEmpty()
-                ? others.stream().filter(container -> container.name().equalsIgnoreCase(host)).toList()
+                ? others.stream()
+                        .filter(container -> container.name().equalsIgnoreCase(host))
+                        .toList()
                 : new AddressHolders(others).holdersOf(addresses);
-        return found.size() == 1 && !hasEngineOutage() ? Optional.of(found.get(0).name()) : Optional.empty();
+        return found.size() == 1 && !hasEngineOutage()
+                ? Optional.of(found.get(0).name())
+                : Optional.empty();
     }
 
     /** Returns all containers of the engine, with or without labels. */

@@ -169,7 +169,9 @@ final class ContainerWatcherTest {
         awaitAnnounced("blog-web?");
 
         listen("127.0.0.2");
-        engine.change("web-1", json -> json.withObject("/NetworkSettings/Networks/bridge").put("IPAddress", "127.0.0.2"));
+        engine.change(
+                "web-1",
+                json -> json.withObject("/NetworkSettings/Networks/bridge").put("IPAddress", "127.0.0.2"));
         engine.failing().clear();
         engine.event("web-1", "connect");
         awaitAnnounced("blog-web/web-1");
