@@ -201,7 +201,13 @@ class PodmanIT {
                 "--infra-image=idle",
                 "--infra-command=/usr/bin/python3 /app.py",
                 "--volume=/usr:/usr:ro");
-        podman.command("create", "--name=wiki", "--pod=pod", "--label=scrimp.domains=wiki.test", "--label=scrimp.port=80", "wiki");
+        podman.command(
+                "create",
+                "--name=wiki",
+                "--pod=pod",
+                "--label=scrimp.domains=wiki.test",
+                "--label=scrimp.port=80",
+                "wiki");
         podman.command("pod", "start", "pod");
         Scrimp balancer = balancerWithContainers(fabric, podman);
         awaitWiki(fabric);
