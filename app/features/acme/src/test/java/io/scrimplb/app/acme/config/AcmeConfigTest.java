@@ -55,6 +55,17 @@ class AcmeConfigTest {
     }
 
     @Test
+    void aResolverNeedsNoPort() throws Exception {
+        AcmeConfig acme = AcmeConfig.of(config("""
+                "email": "me@example.com", "agree-to-terms": true, "dns": {"provider": "cloudflare", "token": "token",
+                "resolvers": ["1.1.1.1", "fd00::1:53", "[fd00::2]", "dns.test", "10.0.0.1:5353", "[::1]:54"]}"""));
+
+        assertThat(acme.dns().orElseThrow().resolvers())
+                .map(Object::toString)
+                .containsExactly("1.1.1.1:53", "[fd00::1:53]:53", "[fd00::2]:53", "dns.test:53", "10.0.0.1:5353", "[::1]:54");
+    }
+
+    @Test
     void aFileWithoutTheSectionHasTheDefaultsOfItsKeys() throws Exception {
         LoadBalancerConfig without = LOADING.nothing().load().config().loadBalancer();
 

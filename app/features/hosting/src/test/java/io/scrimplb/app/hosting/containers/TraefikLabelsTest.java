@@ -1,5 +1,9 @@
 package io.scrimplb.app.hosting.containers;
 
+import java.util.regex.Pattern;
+import io.scrimplb.app.routing.problems.ReportedProblems;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.app.model.problem.Problem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,12 +63,17 @@ final class TraefikLabelsTest {
     }
 
     private void run(String name, String labels, boolean inherited) {
+        put(name, labels, inherited, "running");
+    }
+
+    private void put(String name, String labels, boolean inherited, String status) {
         String[] full = Stream.of(labels.strip().split(" +", -1))
                 .map(label -> label.replaceFirst("^R\\.", "traefik.http.routers.")
                         .replaceFirst("^M\\.", "traefik.http.middlewares."))
                 .toArray(String[]::new);
         now = now.plusSeconds(1);
         var json = ScriptedEngine.container(name, "172.17.0.2", 80, full).put("Created", now.toString());
+        json.withObject("/State").put("Status", status);
         table.put(Container.of(json, Set.of()), inherited ? Image.of(json, Set.of()) : Image.NONE, now);
     }
 
@@ -315,6 +324,21 @@ final class TraefikLabelsTest {
                 "R.a.middlewares=login@file",
                 "R.a.Middlewares[0]=m M.m.forwardauth.address=SECRET",
                 "R.a.entrypoints=lan",
+                "R.a.middleware=auth",
+                "R.a.entrypoint=lan",
+                "R.a.tls.option=mtls",
+                "R.a.parentRefs=guard",
+                "R.middlewares=auth",
+                "traefik.middlewares=auth",
+                "traefik.http.router.a.middlewares=auth",
+                "traefik.https.routers.a.middlewares=auth",
+                "traefik.http.services.a.middlewares=auth",
+                "traefik.tcp.routers.a.middleware=lan",
+                "traefik.frontend.entryPoints=lan",
+                "traefik.frontend.rule=Host:a.test;Method:GET",
+                "R.a.rule=Host(`a.test`)&&Path(`/hook`)",
+                "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/hook`)",
+                "R.a.rule=Host(`a.test`)&&ClentIP(`10.0.0.0/8`)",
                 "R.a.tls.options=mtls@file",
                 "R.a.rule=Host(`a.test`)&&ClientIP(`10.0.0.0/8`)",
                 "R.a.rule=Host(`a.test`)&&!PathPrefix(`/admin`)",
@@ -504,7 +528,7 @@ final class TraefikLabelsTest {
             R.a.entrypoints=homesec,vpn                                         | different filters
             R.a.entrypoints=homesec scrimp.domains=a.test                       | may restrict access
             R.a.entrypoints=homesec R.b.rule=Host(`a.test`) R.b.entrypoints=web | match the same requests
-            R.a.entrypoints=homsec R.b.rule=Host(`a.test`) R.b.entrypoints=web  | "homsec":[{"allow"
+            R.a.entrypoints=homsec R.b.rule=Host(`a.test`) R.b.entrypoints=web  | "homsec":"CHOICE"
             """)
     void aDoubtfulEntryPointPublishesNothing(String labels, String words) throws Exception {
         configure(ENTRY_POINTS);
@@ -590,17 +614,201 @@ final class TraefikLabelsTest {
         assertThat(routes()).hasSize(1);
     }
 
+    private List<Problem> problems() {
+        return table.result(now, true).problems();
+    }
+
+    /** Restarts with the configuration from a hint. */
+    private void paste(String advice) throws Exception {
+        load(advice.replaceFirst("\\{", "{labels: traefik, "));
+    }
+
+    private static String found(String regex, String text) {
+        assertThat(text).containsPattern(regex);
+        return Pattern.compile(regex).matcher(text).results().findFirst().orElseThrow().group(1);
+    }
+
+    private static String filledIn(String hint) {
+        return hint.replace("ADDRESS/BITS", "10.0.0.0/8").replace("LOGIN NAME", "sso");
+    }
+
+    /** Returns the filters that a hint lists before the given words. */
+    private static String choice(Problem problem, String words) {
+        return filledIn(found("(\\[[^;]*]) " + words, problem.hint()));
+    }
+
     @ParameterizedTest
     @CsvSource({
-        "secHeaders, headers",
-        "default-headers, headers",
-        "auth-headers, auth",
-        "secured, allow",
-        "lan-headers, allow"
+        "https-redirect, if it restricts nothing, open to everybody",
+        "no-auth, if it restricts nothing, open to everybody",
+        "secHeaders, for a login, only after a login",
+        "authelia, for an allow list, only from 10.0.0.0/8"
     })
-    void aMiddlewareFromAFileIsTakenForARestrictionUnlessItsNameRulesThatOut(String name, String filter) {
-        run("web", RULE + "R.a.middlewares=" + name + "@file");
-        assertThat(advice()).contains("@file\": [{\"" + filter + "\"");
+    void onlyTheUserSaysWhatAMiddlewareFromAFileDoes(String name, String words, String exposure) throws Exception {
+        String labels = RULE + "R.a.middlewares=" + name + "@file";
+        run("web", labels);
+        assertRefused("cannot read");
+        assertRefused("excludes Tailscale");
+        assertThatThrownBy(() -> paste(advice())).hasMessageContaining("docker.middlewares");
+
+        paste(advice().replace("\"CHOICE\"", choice(problems().get(0), words)));
+        run("web", labels);
+
+        assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.a.middleware", "R.a.midlewares", "R.a.middlewares[0]"})
+    void theHintForAMisspeltKeyKeepsItsRestriction(String label) {
+        run("web", RULE + LAN + label + "=m");
+        assertRefused("may restrict access");
+        assertThat(problems().toString()).doesNotContain("scrimp.domains");
+
+        run("web", RULE + LAN + "R.a." + found("did you mean \"(.*?)\"", problems().toString()) + "=m");
+
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"traefik.auth=true", "traefik.office=yes", "traefik.public=no", "traefik.non-public=true"})
+    void aLabelIsNotProposedAsTheMarkOfPublicContainersUnlessItSaysSo(String label) {
+        run("web", RULE + label);
+        assertRefused("\"NAME=VALUE\"");
+        assertRefused("excludes Tailscale");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=s",
+        "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/x`) scrimp.paths=/x",
+        "traefik.enable=true traefik.docker.network=web traefik.external=true",
+        "traefik.port=80 traefik.frontend.rule=Host:a.test traefik.frontend.entryPoints=http,https",
+        "traefik.tcp.routers.a.rule=HostSNI(`*`) traefik.tcp.routers.a.entrypoints=ssh traefik.tcp.routers.a.tls.passthrough=true",
+        "traefik.http.services.s.loadbalancer.responseForwarding.flushInterval=1ms"
+    })
+    void ownDomainsReplaceUnsupportedLabelsThatRestrictNothing(String labels) {
+        run("web", labels + " scrimp.domains=a.test");
+        assertThat(problems()).isEmpty();
+    }
+
+    private void runOnEntryPoints() {
+        run("both", "R.a.rule=Host(`both.test`) R.a.entrypoints=websecure,lan");
+        run("every", "R.a.rule=Host(`every.test`)");
+        run("home", "R.a.rule=Host(`home.test`) R.a.entrypoints=lan");
+        run("outside", "R.a.rule=Host(`outside.test`) R.a.entrypoints=websecure");
+    }
+
+    @Test
+    void theHintsForEntryPointsKeepTheLoginOfOneAndTheAllowListOfTheOther() throws Exception {
+        runOnEntryPoints();
+        Problem unknown = problems().get(0);
+        assertThat(unknown.details()).contains("both, home", "middlewares").doesNotContain("private");
+        assertThatThrownBy(() -> paste(advice())).hasMessageContaining("docker.entrypoints");
+        String chosen = advice().replace("\"lan\":\"CHOICE\"", "\"lan\":" + choice(unknown, "for an allow list"))
+                .replace("\"CHOICE\"", choice(unknown, "for a login"));
+        paste(chosen);
+        runOnEntryPoints();
+
+        assertThat(problems().get(0).details()).contains("both, every").doesNotContain("private");
+        String merged = chosen.replaceFirst("}}$", ",") + advice().split("\\{", 3)[2];
+        assertThatThrownBy(() -> paste(merged)).hasMessageContaining("ADDRESS/BITS");
+        paste(filledIn(merged));
+        runOnEntryPoints();
+
+        assertThat(routes()).containsExactly(
+                "both: both.test/ (only after a login, except from 10.0.0.0/8)",
+                "every: every.test/ (only after a login, except from 10.0.0.0/8)",
+                "home: home.test/ (only from 10.0.0.0/8)",
+                "outside: outside.test/ (only after a login)");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {auth: {login: sso, groups: admins}}                             | admins
+            {auth: {users: {anna: $apr1$rfxpN3Vi$SECRETrEBfobWLmHO9hAP.}}}   | "HASH"
+            {auth: {login: sso}, deny: 192.0.2.1}                            | "FILTERS"
+            {auth: {login: sso}, unless: {headers: {Key: SECRET}}}           | "FILTERS"
+            """)
+    void theHintForTwoEntryPointsDropsNoRestrictionAndShowsNoSecret(String filter, String words) throws Exception {
+        configure("entrypoints: {lan: [{allow: private}], websecure: [" + filter + "]}");
+        run("web", RULE);
+        assertRefused(words);
+        assertThat(problems().toString()).doesNotContain("private");
+    }
+
+    @Test
+    void theEntryPointsOfACombinationMayBeInAnyOrder() throws Exception {
+        configure("entrypoints: {lan: [{allow: 10.0.0.1}], vpn: [{allow: 10.0.0.2}], VPN+lan: [{allow: 10.0.0.0/8}]}");
+        run("web", RULE + "R.a.entrypoints=lan,vpn");
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {16, 160})
+    void fourMissingSettingsAreFourProblemsThatABackendCanReportInFull(int containers) {
+        put("traefik", "R.t.rule=Host(`t.test`) R.t.service=api@internal", false, "exited");
+        for (int i = 1; i <= containers; i++) {
+            run("media-service-" + i, ("R.r#.rule=Host(`r#.test`) R.r#.entrypoints=lan traefik.external=true"
+                    + " R.r#.middlewares=https-redirect@file,no-auth@file").replace("#", "" + i));
+        }
+        System.out.println("MEASURED " + problems().size() + " " + problems().toString().split(" ").length);
+
+        assertThat(problems()).hasSize(4).allSatisfy(problem -> {
+            assertThat(problem.message()).contains("containers media-service-1, ", "media-service-16");
+            assertThat(problem.message().contains(" more ")).isEqualTo(containers > 16);
+            assertThat(ReportedProblems.toEntry(problem).arguments()).isEqualTo(problem.arguments());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tls=true, scrimp confirm", "tls.options=modern@file, routers.*.tls.options"})
+    void routersWithDifferentNamesShareAProblem(String key, String words) {
+        run("blog", RULE + "R.a." + key);
+        run("wiki", "R.b.rule=Host(`b.test`) R.b." + key);
+        assertThat(problems()).singleElement().asString().contains("containers blog, wiki", words);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.t.service=api@internal R.t.middlewares=x@file", "org.opencontainers.image.title=Traefik"})
+    void aStoppedTraefikIsNoProblemAndStillDefinesItsMiddlewares(String labels) {
+        run("web", USER);
+        put("proxy", LAN + "R.t.rule=Host(`t.test`) " + labels, false, "exited");
+        assertThat(table.confirmationLines()).containsExactly(PROTECTED);
+        assertThat(problems().toString()).doesNotContain("proxy");
+
+        run("proxy", LAN + "R.t.rule=Host(`t.test`) " + labels);
+        assertThat(problems().toString()).contains("proxy");
+    }
+
+    @Test
+    void theHintForATcpRouterLeavesTheWebsitesAlone() {
+        run("web", RULE + "traefik.tcp.routers.s.rule=HostSNI(`*`) traefik.tcp.services.s.loadbalancer.server.port=22");
+        assertRefused("--container web --allow ADDRESS/BITS");
+        assertThat(problems().toString()).doesNotContain("scrimp.protocol");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "R.a.rule=Host(`a.test`)&&Method(`GET`)",
+        "R.a.tls.options=mutual@file",
+        "traefik.http.services.s.loadbalancer.passHostHeader=false"
+    })
+    void aHintDoesNotChangeAFilterThatTheContainerHas(String label) {
+        run("web", RULE + "scrimp.filters.0.allow=10.0.0.0/8 " + label);
+        assertRefused("scrimp.filters.1");
+    }
+
+    @Test
+    void theHintForAHeaderAdmitsNobodyUntilItsValueIsFilledIn() {
+        run("web", "R.a.rule=Host(`a.test`)&&Header(`Key`,`k`)");
+        run("web", RULE + found("label (scrimp\\S*})", problems().toString()));
+        assertRefused("unless");
+    }
+
+    @Test
+    void theHintForAHeaderDoesNotLeaveTheSiteToItsPlainHttpRouter() {
+        run("web", "R.a.rule=Host(`a.test`)&&Header(`Key`,`k`) R.a.tls=true R.b.rule=Host(`a.test`)");
+        assertRefused("\"respond\":404");
     }
 
     @Test
