@@ -79,13 +79,16 @@ await_sites() {
   say "$1: $(reach "${@:3}" 2>&1 >/dev/null | paste -sd,)"
 }
 
-# Adds the setting that a hint of 'scrimp status' proposes for a key of the section 'docker'.
+# Adds the setting that a hint of 'scrimp status' proposes for a key of the section 'docker'. Only the operator
+# knows that homesec is for the LAN, and that no entry point has middlewares.
 paste_docker_hint() {
   local status
   status=$(on splitter scrimp status 2>&1 || true)
   python3 -c '
 import json, sys
 path, key, status = sys.argv[1:]
+status = status.replace("\"homesec\":\"CHOICE\"", "\"homesec\":[{\"allow\": [\"192.168.1.0/24\"]}]")
+status = status.replace("\"CHOICE\"", "[]")
 config = json.load(open(path))
 config["docker"].update(json.JSONDecoder().raw_decode(status[status.index("{\"" + key):])[0])
 json.dump(config, open(path, "w"))' "$work/splitter/root/etc/scrimplb/scrimp.json" "$1" "$status" || fail "$status"

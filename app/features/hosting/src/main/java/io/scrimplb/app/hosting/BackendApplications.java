@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.cluster.ClusterAddress;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.feature.FeatureGroup;
@@ -58,7 +59,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void open(FeatureContext context) {
-        context.addResources(ApplicationResources.of(hosted, Optional.empty()));
+        context.addResources(ApplicationResources.of(hosted, Optional.empty(), () -> ApplicationDefaults.BUILT_IN));
     }
 
     @Override

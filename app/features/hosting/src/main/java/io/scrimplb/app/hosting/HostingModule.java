@@ -70,7 +70,15 @@ public final class HostingModule implements FeatureModule {
         balancer.add(FeatureGroup.OWN_APPLICATIONS, own);
         balancer.add(Feature.onOpen(context -> {
             var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
-            context.addResources(ApplicationResources.of(hosted, Optional.of(documents)));
+            context.addResources(ApplicationResources.of(
+                    hosted,
+                    Optional.of(documents),
+                    () -> balancer.config()
+                            .loaded()
+                            .config()
+                            .loadBalancer()
+                            .defaults()
+                            .with(balancer.config().shared())));
         }));
         balancer.add(FeatureGroup.GOODBYE, Feature.onLeave(hosted.announcer()::announceDeparture));
         balancer.add(FeatureGroup.OWN_ENDPOINTS, hosted.local());

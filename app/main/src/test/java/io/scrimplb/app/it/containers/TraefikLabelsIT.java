@@ -71,6 +71,9 @@ class TraefikLabelsIT {
     /** Further keys of the section {@code docker}. */
     private final ObjectNode settings = Json.object();
 
+    /** The filters for all applications. */
+    private final ArrayNode filters = logins.arrayNode();
+
     @BeforeEach
     void startEngine() throws IOException {
         engine = rig.closing(new ScriptedEngine(directory));
@@ -99,6 +102,7 @@ class TraefikLabelsIT {
         ObjectNode config = site.member(0);
         config.putObject("load-balancer-config")
                 .<ObjectNode>set("logins", logins)
+                .<ObjectNode>set("filters", filters)
                 .put("state-dir", directory.resolve("state").toString())
                 .put("tls-chain-location", chain)
                 .put("tls-key-location", key)
@@ -444,10 +448,91 @@ class TraefikLabelsIT {
         assertThat(curl("https://a.test/", "-u", "bob:open sesame")).contains("site got", "authorization=Basic");
     }
 
+    @Test
+    void theConfirmationShowsTheLoginForAllApplications() throws Exception {
+        filters.addObject().withObject("/auth/users").put("anna", BLANKS.get("HASH"));
+        run("site", SITE);
+        startBalancer(false).awaitLog("scrimp confirm");
+
+        Scrimp confirm = command("confirm", "--yes");
+
+        assertThat(confirm.awaitExit()).isZero();
+        assertThat(confirm.stdout()).contains("  site: a.test/ (only after a login)");
+        await("https://a.test/", "HTTP/1.1 401");
+    }
+
+    private static String proposedLabel(String hint) {
+        return found("label (scrimp\\.filters.*})", hint)
+                .get(0)
+                .replace("HOST NAME", "inner.test")
+                .replace("\"\"", "\"auth\"");
+    }
+
+    private String awaitHint(String container, String words) throws IOException {
+        Waiting.until(
+                "a hint with " + words, () -> hintsFor(container).toString().contains(words));
+        return hintsFor(container).stream()
+                .filter(hint -> hint.contains(words))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void aFollowedHintLeavesTheOtherRoutersOfItsContainerUnchanged() throws Exception {
+        int port = serve("site", false);
+        String kept =
+                "S.server.port=" + port + " traefik.http.services.b.loadbalancer.server.port=" + port + " M.m" + USERS
+                        + " R.a.rule=Host(`a.test`) R.a.service=a R.a.middlewares=m"
+                        + " R.api.rule=Host(`a.test`)&&PathPrefix(`/api`) R.api.service=b"
+                        + " R.b.rule=Host(`b.test`) R.b.service=b R.b.middlewares=m R.hook.service=b ";
+        start(
+                "site",
+                port,
+                (kept + "S.passhostheader=false traefik.tcp.routers.ssh.rule=HostSNI(`*`)"
+                                + " R.hook.rule=Host(`hook.test`)&&Header(`Key`,`auth`)"
+                                + " R.skip.rule=Host(`b.test`)&&Header(`Key`,`auth`) R.skip.service=b")
+                        .split(" "));
+        Scrimp balancer = startBalancer(true);
+
+        String add = found("'scrimp (add .*?)'", awaitHint("site", "traefik.tcp"))
+                .get(0)
+                .replace("NAME", "ssh")
+                .replace("PUBLIC_PORT", Integer.toString(tcpPort))
+                .replace("PORT", Integer.toString(port))
+                .replace("ADDRESS/BITS", "127.0.0.9/32");
+        String unless =
+                found("add (\"unless\".*})", awaitHint("site", "skip.rule")).get(0);
+        paste("{\"middlewares\": {\"m\": [{%s, \"auth\": {\"users\": {\"anna\": \"%s\"}}}]}}"
+                .formatted(unless.replace("\"\"", "\"auth\""), BLANKS.get("HASH")));
+        String hook = awaitHint("site", "hook.rule");
+        String labels = kept + proposedLabel(awaitHint("site", "passhostheader")) + " " + proposedLabel(hook)
+                + " R.hook.rule=" + found("the rule to (\\S+\\))", hook).get(0);
+        engine.destroy("site");
+        start("site", port, labels.split(" "));
+        restart(balancer);
+        Scrimp added = command(add.split(" "));
+        assertThat(added.awaitExit()).as(added::report).isZero();
+
+        await("https://a.test/api", "site got");
+        assertThat(curl("https://a.test/api")).doesNotContain("inner.test");
+        assertThat(curl("https://a.test/", "-u", "anna:secret")).contains("host=inner.test");
+        assertThat(curl("https://a.test/", "-H", "Key: auth")).startsWith("HTTP/1.1 401");
+        assertThat(curl("https://b.test/", "-H", "Key: auth"))
+                .contains("site got")
+                .doesNotContain("inner.test");
+        assertThat(curl("https://b.test/", "-H", "Key: other")).startsWith("HTTP/1.1 401");
+        assertThat(curl("https://hook.test/", "-H", "Key: auth")).contains("site got");
+        assertThat(curl("https://hook.test/", "-H", "Key: other")).startsWith("HTTP/1.1 404");
+        String raw = "curl -s -m 5 --noproxy * 127.0.0.1:" + tcpPort + " --interface ";
+        assertThat(output(List.of((raw + "127.0.0.9").split(" ")))).contains("site got");
+        assertThat(output(List.of((raw + "127.0.0.8").split(" ")))).isEmpty();
+    }
+
     /**
      * The labels of a container, those of a neighbour after {@code &}, and after {@code =>} how to follow the hints.
      * {@code #} is a middleware and {@code @@} the host. The steps are {@code paste} for all JSON in the hints, {@code
-     * write:WORD} for the list that the sentence with that word proposes, a label to set, and {@code -PREFIX} to remove labels.
+     * write:WORD} for the list that the sentence with that word proposes, {@code choose:WORD} for the choice with that word,
+     * {@code label} for the label in the hint, a label to set, and {@code -PREFIX} to remove labels.
      */
     private static final String HINTS = """
             M.#.replacepathregex.regex=^/.well-known/ca(l|rd)dav M.#.replacepathregex.replacement=/remote.php/dav/ => paste
@@ -476,32 +561,38 @@ class TraefikLabelsIT {
             M.#.forwardauth.address=http://gate:GATE/verify M.page.errors.query=/oauth2/sign_in R.a.middlewares=page,# => paste
             M.#.forwardauth.address=http://elsewhere:4181 => paste
             M.#.forwardauth.address=http://user:password@gate/verify => paste
-            R.a.middlewares=secHeaders@file => paste
-            R.a.middlewares=secured@file => paste
-            R.a.middlewares=authelia@file => paste
-            R.a.middlewares=authors@file => write:logins
-            R.a.middlewares=office@file => write:allow
-            R.a.middlewares=harmless@file => write:nothing
-            R.a.entrypoints=homesec => paste
+            R.a.middlewares=secHeaders@file => choose:nothing
+            R.a.middlewares=authelia@file => choose:logins
+            R.a.middlewares=basicauth@file => choose:password
+            R.a.middlewares=office@file => choose:list
+            R.a.entrypoints=homesec => choose:list
+            M.#USERS -R.a.middlewares R.a.middleware=# => -R.a.middleware R.a.middlewares=#
+            R.a.rule=Host(`@@`)&&Header(`Key`,`auth`) => label R.a.rule=Host(`@@`)
+            R.a.rule=Host(`@@`)&&Method(`GET`)&&ClientIP(`127.0.0.1`)&&Path(`/unrelated/a`) => label R.a.rule=Host(`@@`)
+            R.a.rule=Host(`@@`)&&!PathPrefix(`/old`) => scrimp.filters.0.when.paths=/old scrimp.filters.0.respond=404 R.a.rule=Host(`@@`)
+            M.#USERS R.b.rule=Host(`@@`)&&Header(`Key`,`auth`) R.b.middlewares=zip M.zip.compress=true => -R.b
+            traefik.udp.routers.a.entrypoints=dns => -traefik.udp
+            S.responseforwarding.flushinterval=1ms => -S.
             traefik.external=true => paste
             traefik.internal=true => paste -traefik.internal
-            traefik.frontend.rule=Host:@@ => -traefik. scrimp.domains=@@
-            traefik.tcp.routers.a.rule=HostSNI(`*`) -R. => -traefik. scrimp.protocol=tcp scrimp.listen-port=TCP
+            traefik.frontend.rule=Host:@@ -R. => -traefik. -R. scrimp.domains=@@
+            traefik.tcp.routers.a.rule=HostSNI(`*`) -R. => -traefik. scrimp.protocol=tcp scrimp.listen-port=TCP scrimp.allow=127.0.0.1
             R.a.rule=HostRegexp(`@@`) => -R. scrimp.domains=@@
-            R.a.Rule=Host(`other.test`) => -R. scrimp.domains=@@
+            R.a.Rule=Host(`other.test`) => -R.a.Rule
+            R.a.entrypoints=web M.#.redirectscheme.scheme=https => -R.a.middlewares
             -R.a.rule R.a.tls=true => R.a.rule=Host(`@@`)
             R.a.service=other@file => -R.a.service scrimp.port=PORT
             R.a.service=api@internal => scrimp.enable=false
             R.a.tls.options=mutual@file => -R.a.tls scrimp.filters.0.auth.client-ca=PEM
             R.a.middlewares=, => -R.a.middlewares
-            S.passhostheader=false => -S. scrimp.filters.0.rewrite.host=other.test
+            S.passhostheader=false => -S. label
             S.server.url=http://other => -S. scrimp.port=PORT
             S.server.weight=2 => -S. scrimp.weight=2
             S.strategy=p2c => -S. scrimp.balance=round-robin
             S.healthcheck.method=HEAD => -S. scrimp.health.path=/
             S.server.scheme=https S.serverstransport=insecure@file => scrimp.backend-tls.insecure=true
             M.#.compress=true & R.a.rule=Host(`other.test`) M.#.stripprefix.prefixes=/old => -M.
-            R.b.rule=Host(`@@`) R.b.middlewares=# M.#.compress=true -R.a.middlewares => -R.b -M. scrimp.filters.0.when.paths=/old scrimp.filters.0.compress=true
+            R.b.rule=Host(`@@`) R.b.middlewares=# M.#.compress=true -R.a.middlewares => -R.a
             R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated`) R.a.priority=1 & R.a.priority=100 => R.a.priority=200
             R.a.rule=PathPrefix(`/own`) R.a.priority=900 & R.a.tls=false => R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated`)
             R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated`) M.#USERS & R.a.tls=false => R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated/`)
@@ -509,8 +600,9 @@ class TraefikLabelsIT {
 
     /** These hints appear only once {@code docker.entrypoints} is set. */
     private static final String LATER_HINTS = """
-            R.a.entrypoints=vpn => paste
-            R.a.entrypoints=homesec,lan => same-filters
+            R.a.entrypoints=vpn => choose:list
+            R.a.entrypoints=homesec,lan => paste
+            R.a.entrypoints=authenticated,lan => paste
             """;
 
     private static final Map<String, String> BLANKS = Map.of(
@@ -519,8 +611,8 @@ class TraefikLabelsIT {
             "PREFIX", "/new",
             "URL", "/new",
             "HEADER NAME", "X-A",
-            "ADDRESS/BITS", "127.0.0.0/8",
-            "192.0.2.0/24", "127.0.0.0/8",
+            "ADDRESS/BITS", "127.0.0.1/32",
+            "LOGIN NAME", "sso",
             "HASH", USERS.split(":")[1],
             "NAME", "anna",
             "NAME=VALUE", "traefik.external=true");
@@ -576,8 +668,13 @@ class TraefikLabelsIT {
                     String list = filledIn(hints.get(0)).split(step.substring(6) + "[a-z ]*, write ", 2)[1];
                     paste("{\"middlewares\": {\"%s\": %s}}"
                             .formatted(labels.get("R.a.middlewares"), new ObjectMapper().readTree(list)));
-                } else if (step.equals("same-filters")) {
-                    settings.withObject("/entrypoints").set("lan", settings.at("/entrypoints/homesec"));
+                } else if (step.startsWith("choose:")) {
+                    String hint = filledIn(hints.get(0));
+                    String choice = found("(\\[[^;]*]) [a-z ]*" + step.substring(7), hint)
+                            .get(0);
+                    pasteHint(hint.replace("\"CHOICE\"", choice), loginUrl);
+                } else if (step.equals("label")) {
+                    edit(proposedLabel(hints.get(0)));
                 } else {
                     edit(step);
                 }
@@ -598,7 +695,14 @@ class TraefikLabelsIT {
                 return;
             }
             String[] client = {
-                "-u", "anna:secret", "--cert", directory + "/client.pem", "--key", directory + "/client.key"
+                "-H",
+                "Key: auth",
+                "-u",
+                "anna:secret",
+                "--cert",
+                directory + "/client.pem",
+                "--key",
+                directory + "/client.key"
             };
             String answer = line.contains("tcp")
                     ? output(List.of(
@@ -607,8 +711,21 @@ class TraefikLabelsIT {
             softly.assertThat(answer)
                     .as(line)
                     .contains(name + " got " + (line.contains("addprefix") ? "/new" : "") + "/unrelated/a?b ");
-            if (line.contains("auth")) {
-                softly.assertThat(curl(url)).as(line).doesNotContain(" got ");
+            if (line.contains("auth")
+                    || line.contains("choose:list")
+                    || line.contains("ClientIP")
+                    || line.contains(",lan")) {
+                softly.assertThat(curl(url, "--interface", "127.0.0.9"))
+                        .as(line)
+                        .startsWith("HTTP/1.1 4");
+            }
+            if (line.contains(",lan")) {
+                softly.assertThat(curl(url)).as(line).contains(" got ");
+            }
+            if (line.contains("authenticated")) {
+                softly.assertThat(curl(url, "--interface", "127.0.0.9", "-u", "anna:secret"))
+                        .as(line)
+                        .contains(" got ");
             }
         }
     }
@@ -650,7 +767,9 @@ class TraefikLabelsIT {
                 hinted.follow(loginUrl);
             }
             if (first == 0) {
-                paste("{\"entrypoints\": {\"lan\": [{\"allow\": \"127.0.0.0/8\"}]}}");
+                paste("""
+                        {"entrypoints": {"websecure": [], "lan": [{"allow": "127.0.0.0/30"}],
+                         "authenticated": [{"auth": {"login": "sso"}}]}}""");
             }
         }
         restart(balancer);
@@ -678,11 +797,13 @@ class TraefikLabelsIT {
         Path sources = Path.of(
                 "features/hosting/src/main/java",
                 ScriptedEngine.class.getPackageName().split("\\."));
-        for (String type : List.of("TraefikAdvice", "TraefikLabels", "TraefikConflicts", "Translation")) {
+        for (String type :
+                List.of("TraefikAdvice", "TraefikLabelAdvice", "TraefikLabels", "TraefikConflicts", "Translation")) {
             String code = Files.readString(sources.resolve(type + ".java")).replaceAll("(?m)^ *(/?\\*|//).*", "");
             List<String> texts = found("\"((?:[^\"\\\\\n]|\\\\.)*)\"", code).stream()
                     .filter(literal -> literal.contains(" "))
-                    .flatMap(literal -> Stream.of(literal.replace('\'', '"').split("%s")))
+                    .flatMap(literal -> Stream.of(
+                            literal.replace("\\\"", "'").replace('\'', '"').split("%s")))
                     .toList();
             assertThat(texts)
                     .isNotEmpty()
@@ -738,7 +859,8 @@ class TraefikLabelsIT {
                 .readTree(status).findParents("hint").stream()
                         .map(problem -> problem.path("message").asText() + " "
                                 + problem.path("hint").asText())
-                        .filter(text -> text.contains("container " + container + " "))
+                        .filter(Pattern.compile("containers? (\\S+, )*" + container + "[ ,]")
+                                .asPredicate())
                         .distinct()
                         .toList();
     }

@@ -67,8 +67,7 @@ public final class NetworkTypes {
      * used.
      */
     public static final ScalarType<String> HOST_OPTIONAL_PORT = new ScalarType<>("host or host:port", text -> {
-        String bare = IpLiteral.withoutBrackets(text).toLowerCase(Locale.ROOT);
-        if (literal(text).isEmpty() && !HOST.matcher(bare).matches()) {
+        if (!isHost(text)) {
             hostPort(text, PORT);
         }
         return text;
@@ -189,12 +188,26 @@ public final class NetworkTypes {
         return IpLiteral.parse(text).filter(address -> bare.contains(":") || bare.equals(address.getHostAddress()));
     }
 
+    /** Returns the type of a host whose port is {@code defaultPort} unless it is written. */
+    public static ScalarType<HostPort> hostWithDefaultPort(int defaultPort) {
+        return new ScalarType<>(
+                "host or host:port",
+                text -> isHost(text)
+                        ? new HostPort(IpLiteral.withoutBrackets(text), defaultPort)
+                        : hostPort(text, PORT));
+    }
+
+    private static boolean isHost(String text) {
+        return literal(text).isPresent()
+                || HOST.matcher(IpLiteral.withoutBrackets(text).toLowerCase(Locale.ROOT))
+                        .matches();
+    }
+
     private static HostPort hostPort(String text, ScalarType<Integer> portType) throws BadValueException {
         int colon = text.lastIndexOf(':');
         String host = colon < 0 ? "" : text.substring(0, colon);
         boolean ambiguous = host.indexOf(':') >= 0 && !host.startsWith("[");
-        String folded = IpLiteral.withoutBrackets(host).toLowerCase(Locale.ROOT);
-        if (ambiguous || (literal(host).isEmpty() && !HOST.matcher(folded).matches())) {
+        if (ambiguous || !isHost(host)) {
             throw new BadValueException(
                     "must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not " + QuotedText.quote(text));
         }

@@ -52,8 +52,8 @@ public final class AcmeSchema implements ConfigSection {
                     + " set, or a record is outside this zone, the zone is looked up in DNS.");
     private static final Key<List<HostPort>> RESOLVERS = Key.of(
             "resolvers",
-            new ListType<>("host:port", NetworkTypes.HOST_PORT),
-            "DNS resolvers to query, such as 1.1.1.1:53. They must return the same records that the CA sees. Default:"
+            new ListType<>("host or host:port", NetworkTypes.hostWithDefaultPort(53)),
+            "DNS resolvers to query, such as 1.1.1.1. They must return the same records that the CA sees. Default:"
                     + " the resolvers in /etc/resolv.conf.");
     private static final Key<Values> DNS = Key.of(
             "dns",

@@ -62,7 +62,8 @@ class AcmeConfigTest {
 
         assertThat(acme.dns().orElseThrow().resolvers())
                 .map(Object::toString)
-                .containsExactly("1.1.1.1:53", "[fd00::1:53]:53", "[fd00::2]:53", "dns.test:53", "10.0.0.1:5353", "[::1]:54");
+                .containsExactly(
+                        "1.1.1.1:53", "[fd00::1:53]:53", "[fd00::2]:53", "dns.test:53", "10.0.0.1:5353", "[::1]:54");
     }
 
     @Test

@@ -5,14 +5,17 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /** Lists the routes that Traefik's labels would publish, and lets the operator confirm them. Thread-safe. */
-public record ConfirmationResources(Optional<ContainerWatcher> watcher) implements Resource.Handler {
+public record ConfirmationResources(Optional<ContainerWatcher> watcher, Supplier<ApplicationDefaults> defaults)
+        implements Resource.Handler {
     public static final String PATH = "/api/v1/unconfirmed-routes";
 
     /** @param revision changes with the routes, so that the operator confirms only what was shown */
@@ -24,7 +27,8 @@ public record ConfirmationResources(Optional<ContainerWatcher> watcher) implemen
 
     @Override
     public Reply answer(AdminRequest request) {
-        List<String> routes = watcher.map(ContainerWatcher::unconfirmedRoutes).orElse(List.of());
+        List<String> routes = watcher.map(containers -> containers.unconfirmedRoutes(defaults.get()))
+                .orElse(List.of());
         String revision = Integer.toHexString(routes.hashCode());
         if (request.method().equals("POST")) {
             if (!request.caller().ownsProcess()) {

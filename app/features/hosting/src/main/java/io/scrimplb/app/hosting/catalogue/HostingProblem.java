@@ -151,19 +151,42 @@ public enum HostingProblem implements ProblemCode {
     CONTAINER_LABEL_UNSUPPORTED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: {reason}.",
+            "The {containers} cannot be served: {reason}.",
             "Follow that advice. After changing a label, recreate the container.")),
     CONTAINER_MIDDLEWARE_UNMAPPED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served, because its middleware {middleware} has no translation: {reason}.",
-            "On that machine, add this to {file}, merging it with keys of the same name: {advice} Then restart Scrimp LB; "
-                    + Installation.CURRENT.restartAdvice() + ".")),
+            "The {containers} cannot be served, because the middleware {middleware} has no translation: {reason}.",
+            settingHint(""))),
+    CONTAINER_MIDDLEWARE_UNKNOWN(
+            error(
+                    "docker",
+                    "A container on {machine} was refused",
+                    "The {containers} cannot be served, because the middleware {middleware} has no translation: {reason}.",
+                    "Scrimp LB cannot read this middleware, so look up what it does in Traefik's configuration. "
+                            + settingHint(
+                                    "Replace \"CHOICE\" with {choices}. The network \"private\" includes every container, and excludes Tailscale. "))),
+    CONTAINER_ENTRY_POINT_UNKNOWN(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The {containers} cannot be served until docker.entrypoints says who may use Traefik's entry points.",
+            "Does an entry point have middlewares in Traefik's configuration, such as a login? Scrimp LB cannot read them. "
+                    + settingHint("Add any other entry point, and replace each \"CHOICE\" with {choices}."
+                            + " An entry point that only your LAN or VPN could reach needs an allow list."
+                            + " One that redirects to another needs the same filters as that one. "))),
+    CONTAINER_ENTRY_POINTS_DIFFER(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The {containers} cannot be served, because a router is on entry points with different filters.",
+            settingHint("Replace the words in capitals, so that these filters admit the clients of either entry point."
+                    + " Name your LAN's own network, such as 192.168.1.0/24, and none that includes the containers."
+                    + " Also copy the entry points' other filters, such as headers. "))),
     CONTAINER_UNCONFIRMED(error(
             "docker",
             "A container on {machine} is waiting for confirmation",
-            "The container {container} is not served yet. Its Traefik labels would publish {routes}.",
-            "Check whether Traefik's own configuration protected it, and then run 'scrimp confirm' on that machine.")),
+            "The Traefik labels of the {containers} are not used yet.",
+            "If Traefik's entry points have middlewares, such as a login, write them in docker.entrypoints first."
+                    + " Then run 'scrimp confirm' on that machine, which lists the routes and asks.")),
     CONTAINER_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
@@ -216,6 +239,12 @@ public enum HostingProblem implements ProblemCode {
 
     HostingProblem(Definition definition) {
         this.definition = definition;
+    }
+
+    /** Returns the hint for a missing setting. The explanation is empty, or ends in a space. */
+    private static String settingHint(String explanation) {
+        return "On that machine, add this to {file}, merging it with keys of the same name: {advice} " + explanation
+                + "Then restart Scrimp LB; " + Installation.CURRENT.restartAdvice() + ".";
     }
 
     @Override

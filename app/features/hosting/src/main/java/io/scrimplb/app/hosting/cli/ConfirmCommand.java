@@ -67,7 +67,8 @@ public record ConfirmCommand(CommandContext context) {
                 .filter(line -> !warnings.contains(line))
                 .forEach(route -> context.out().println("  " + route));
         context.out().print("""
-                Traefik's own configuration is not read, so an entry point has only the filters in docker.entrypoints.
+                Does an entry point of Traefik have middlewares, such as a login? They are lost unless docker.entrypoints has them.
+                On a backend, this list lacks the protection that the load balancers add.
                 Containers without traefik.enable=true are included, even if Traefik ignored them.
                 So are those of a second, private Traefik, unless docker.constraint names the label of the public ones.
                 A container at /admin does not get /admin.php; the container at / gets it, without the protection of /admin.

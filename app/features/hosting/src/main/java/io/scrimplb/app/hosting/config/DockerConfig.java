@@ -16,7 +16,8 @@ import java.util.Set;
  * @param labels additional label formats to read, such as Traefik's
  * @param trustImages whether to use labels and variables that a container inherits from its image
  * @param defaultDomain the pattern for the domain of a container that names none
- * @param entrypoints the filters of each Traefik entry point that is served; empty to assume the conventional names
+ * @param entrypoints the filters of each Traefik entry point that is served; empty to assume the conventional names.
+ *     The key of a combination has the sorted names, joined by {@code +}
  * @param traefikConfirmed whether Traefik's labels are used without {@code scrimp confirm}
  * @param traefikWildcards whether the wildcards in Traefik's {@code tls.domains} replace the hosts' own certificates
  * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}

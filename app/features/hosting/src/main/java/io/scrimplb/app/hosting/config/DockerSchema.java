@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -69,11 +70,12 @@ public final class DockerSchema implements ConfigSection {
                     "entrypoints",
                     new MapType<>(
                             "names and lists of filters, or list of names",
-                            new ScalarType<>("name", text -> DockerConfig.traefikName(ScalarTypes.NAME.parse(text))),
+                            new ScalarType<>("name", DockerSchema::parseEntryPoints),
                             FilterSchema.FILTERS,
                             true),
                     "Traefik's entry points, each with the filters for its routers. An entry point without filters is public."
                             + " Routers that use only other entry points are not served."
+                            + " A name such as lan+websecure has the filters for the routers on both, if the two restrict access differently."
                             + " Default: web, websecure, web-secure, http and https.")
             .protective();
     private static final Key<String> CONSTRAINT_LABEL = Key.of(
@@ -209,6 +211,14 @@ public final class DockerSchema implements ConfigSection {
                         "must restrict access, as [{allow: private}] does");
             }
         });
+    }
+
+    private static String parseEntryPoints(String text) throws BadValueException {
+        Set<String> names = new TreeSet<>();
+        for (String name : text.split("\\+", -1)) {
+            names.add(DockerConfig.traefikName(ScalarTypes.NAME.parse(name)));
+        }
+        return String.join("+", names);
     }
 
     private static String parseLabel(String text) throws BadValueException {

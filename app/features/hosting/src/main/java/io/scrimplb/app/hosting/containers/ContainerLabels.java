@@ -7,7 +7,6 @@ import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -18,9 +17,6 @@ import io.scrimplb.app.platform.config.application.ApplicationLabels;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.io.UntrustedText;
-import io.scrimplb.proxy.spec.AccessSpec;
-import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,29 +52,7 @@ record ContainerLabels(
      *
      * @param settings the parsed settings, with built-in defaults applied
      */
-    record Labelled(Application config, ApplicationSettings settings) {
-
-        /** Describes the application's routes and who can use them. */
-        String exposure() {
-            List<String> domains = config.domains().isEmpty() ? List.of("*") : config.domains();
-            String routes = domains.stream()
-                    .flatMap(domain -> config.paths().stream().map(domain::concat))
-                    .collect(Collectors.joining(", "));
-            String limits = settings.filters().stream()
-                    .flatMap(filter -> limit(filter).stream())
-                    .collect(Collectors.joining("; "));
-            return routes + " (" + (limits.isEmpty() ? "open to everybody" : limits) + ")";
-        }
-
-        private static Optional<String> limit(FilterSpec filter) {
-            if (filter instanceof AllowSpec allow) {
-                return Optional.of("only from " + String.join(", ", allow.networks()));
-            }
-            return filter instanceof AccessSpec access && access.refusesByDefault()
-                    ? Optional.of(access instanceof AuthSpec ? "only after a login" : "only with " + access.summary())
-                    : Optional.empty();
-        }
-    }
+    record Labelled(Application config, ApplicationSettings settings) {}
 
     static final ContainerLabels NONE =
             new ContainerLabels(List.of(), List.of(), List.of(), "", false, List.of(), List.of());
@@ -94,7 +68,7 @@ record ContainerLabels(
     private static final String NAME = "name";
     private static final String UDP_PORT = "/udp";
     private static final Set<String> DOMAINS = Set.of("domains", "domain");
-    private static final Pattern FILTER_NUMBER = Pattern.compile("filters[.\\[]([0-9]{1,4})");
+    static final Pattern FILTER_NUMBER = Pattern.compile("filters[.\\[]([0-9]{1,4})");
     private static final Set<String> PATHS = Set.of("paths");
     private static final Set<String> PORT = Set.of("port", "application-port");
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
@@ -130,14 +104,11 @@ record ContainerLabels(
             own.put("domains", defaultDomain.get());
         }
         String shownName = UntrustedText.printable(container.name());
-        List<Problem> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>(foreign.missingSettings());
         foreign.refusals()
                 .forEach(why -> problems.add(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        arg("container", shownName), arg("reason", why))));
+                        ContainerRefusals.naming(container), arg("reason", why))));
         boolean fromTraefik = translated && !virtualHost;
-        if (fromTraefik) {
-            problems.addAll(0, traefikLabels.unmapped());
-        }
         Optional<String> lost = traefikLabels
                 .restriction(config, shared)
                 .filter(label -> !fromTraefik || overrides(own, traefik))

@@ -33,7 +33,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -257,23 +256,35 @@ final class ContainerTable {
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
                 .map(reason -> entry.labels.refused(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        arg("container", UntrustedText.printable(entry.container.name())), arg("reason", reason))))
+                        ContainerRefusals.naming(entry.container), arg("reason", reason))))
                 .orElse(entry.labels);
     }
 
     /** Returns a container's labels, refused if they have a conflict or still need the operator's confirmation. */
     private ContainerLabels checked(Entry entry) {
+        if (isStoppedTraefik(entry)) {
+            return ContainerLabels.NONE;
+        }
         ContainerLabels labels = checkedForConflicts(entry);
         if (!isUnconfirmed(entry) || labels.applications().isEmpty()) {
             return labels;
         }
-        String routes = labels.applications().stream().map(Labelled::exposure).collect(Collectors.joining(" and "));
-        return labels.refused(HostingProblem.CONTAINER_UNCONFIRMED.of(
-                arg("container", UntrustedText.printable(entry.container.name())), arg("routes", routes)));
+        return labels.refused(HostingProblem.CONTAINER_UNCONFIRMED.of(ContainerRefusals.naming(entry.container)));
+    }
+
+    /** Users keep the old proxy for the middlewares in its labels, and as their way back. */
+    private static boolean isStoppedTraefik(Entry entry) {
+        return entry.labels.fromTraefik()
+                && !entry.container.state().runs()
+                && !entry.maySleep()
+                && TraefikLabels.isTraefikItself(entry.container);
     }
 
     private boolean isUnconfirmed(Entry entry) {
-        return entry.labels.fromTraefik() && !config.traefikConfirmed() && !confirmation.isGiven(config);
+        return entry.labels.fromTraefik()
+                && !isStoppedTraefik(entry)
+                && !config.traefikConfirmed()
+                && !confirmation.isGiven(config);
     }
 
     private void followMiddlewares() {
@@ -284,12 +295,8 @@ final class ContainerTable {
         }
     }
 
-    /**
-     * Describes the routes that wait for the operator's confirmation, one line for each application, between warnings and notes
-     * on the differences from Traefik. The list is empty if there is nothing to confirm.
-     */
-    List<String> confirmationLines() {
-        Set<String> routes = new TreeSet<>();
+    UnconfirmedRoutes unconfirmedRoutes() {
+        Map<String, List<Application>> routes = new HashMap<>();
         Set<String> notes = new TreeSet<>();
         for (Entry entry : entries.values().stream().filter(this::isUnconfirmed).toList()) {
             String service = UntrustedText.printable(entry.labels.service());
@@ -299,7 +306,7 @@ final class ContainerTable {
                         + " is not served, so its requests fail or reach another container; see 'scrimp status'");
             }
             for (Labelled application : applications) {
-                routes.add(service + ": " + application.exposure());
+                routes.computeIfAbsent(service, unused -> new ArrayList<>()).add(application.config());
                 application
                         .settings()
                         .wildcards()
@@ -312,11 +319,7 @@ final class ContainerTable {
                 }
             }
         }
-        return routes.isEmpty()
-                ? List.of()
-                : Stream.of(constraintWarnings(), routes, notes)
-                        .flatMap(Set::stream)
-                        .toList();
+        return routes.isEmpty() ? UnconfirmedRoutes.NONE : new UnconfirmedRoutes(constraintWarnings(), routes, notes);
     }
 
     /** Warns of each label that may set the public containers apart from those that wait for confirmation. */
@@ -461,15 +464,19 @@ final class ContainerTable {
             }
         }
         var advice = new TraefikAdvice(
+                config,
                 middlewares,
                 present.keySet().stream()
                         .map(entry -> new TraefikAdvice.Neighbour(
-                                entry.container.name(),
+                                entry.container,
                                 entry.labels,
                                 entry.shared.middlewares().keySet()))
                         .toList());
+        var refusals = new ContainerRefusals();
+        present.forEach(
+                (entry, labels) -> labels.problems().forEach(problem -> refusals.add(entry.container, problem)));
+        problems.addAll(refusals.problems(advice::complete));
         present.forEach((entry, labels) -> {
-            labels.problems().forEach(problem -> problems.add(advice.complete(problem)));
             if (!labels.problems().isEmpty()) {
                 labels.closed().forEach(routes -> definitions.add(withOrigin(routes, entry.container, labels)));
             }

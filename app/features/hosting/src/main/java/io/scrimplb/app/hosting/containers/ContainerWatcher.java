@@ -18,6 +18,7 @@ import io.scrimplb.app.hosting.containers.engine.Image;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
@@ -123,7 +124,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private final Worker worker = Worker.named("containers");
     private final CompletableFuture<Boolean> settled = new CompletableFuture<>();
     private volatile Map<String, List<String>> byApplication = Map.of();
-    private volatile List<String> unconfirmedRoutes = List.of();
+    private volatile UnconfirmedRoutes unconfirmedRoutes = UnconfirmedRoutes.NONE;
     private volatile List<Container> containers = List.of();
     private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
 
@@ -268,9 +269,9 @@ public final class ContainerWatcher implements AutoCloseable {
         });
     }
 
-    /** Describes the routes that Traefik's labels will publish after {@link #confirm}. */
-    public List<String> unconfirmedRoutes() {
-        return unconfirmedRoutes;
+    /** Describes the routes that Traefik's labels will publish after {@link #confirm}, with the given defaults. */
+    public List<String> unconfirmedRoutes(ApplicationDefaults defaults) {
+        return unconfirmedRoutes.lines(defaults);
     }
 
     /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
@@ -517,7 +518,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 problems.add(HostingProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
         problems.addAll(result.problems());
         byApplication = result.containers();
-        unconfirmedRoutes = firstScanDone ? table.confirmationLines() : List.of();
+        unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
         targetAddresses = table.targetAddresses();
         List<?> next = List.of(result.applications(), problems, targetAddresses);

@@ -1,12 +1,18 @@
 package io.scrimplb.app.hosting.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.ContainerLabels.Labelled;
+import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.SettingsLayer.Filter;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
 import java.util.HashMap;
@@ -19,34 +25,55 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Writes the configuration that replaces a Traefik middleware, as JSON that is also valid YAML. It proposes an empty list
- * only for a middleware that is known to restrict nothing.
+ * Writes the configuration that replaces a Traefik middleware or entry point, as JSON that is also valid YAML. It proposes an empty list
+ * only for a middleware that is known to restrict nothing. What only the user knows is left as a blank, with which the
+ * configuration does not load.
  */
-record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers) {
+record TraefikAdvice(DockerConfig config, TraefikDefinitions definitions, List<Neighbour> containers) {
     /** A container of the engine, and the names of the middlewares that it uses. */
-    record Neighbour(String name, ContainerLabels labels, Set<String> middlewares) {}
+    record Neighbour(Container container, ContainerLabels labels, Set<String> middlewares) {}
 
     /** Matches a {@code forwardauth} address that has no password and no unknown parameter, which may be a secret. */
     private static final Pattern ADDRESS =
             Pattern.compile("https?://(?<host>[\\w.-]+)(:(?<port>[0-9]{1,5}))?(/[\\w./-]*)?"
                     + "(?:[?&](?:rd|authelia_url|allowed_\\w+)=[^&\\s]*)*+");
 
-    private static final Pattern HEADERS_NAME =
-            Pattern.compile("((middlewares?|default|sec|secure|security)[-_]?){0,3}(headers?|hsts)(@\\w+)?");
-    private static final Pattern LOGIN_NAME = Pattern.compile("auth|login|sso|oidc");
-    private static final Pattern PRIVATE_LABEL = Pattern.compile("(?i)intern|intra|priv|local|lan|vpn|tail|home|false");
+    /** Matches a label that says that its container is public, such as {@code traefik.external=true}. */
+    static final Pattern PUBLIC_LABEL = Pattern.compile(
+            "(?i)traefik\\.((public|external|exposed?)=true|(constraint[\\w-]*|tags?)=((traefik|proxy)-)?(public|external))");
+
+    private static final String CHOICE = "CHOICE";
+    private static final String PASSWORD = "{'users': {'NAME': 'HASH'}}";
+    private static final String CHOICES =
+            json("[{'auth': {'login': 'LOGIN NAME'}}] for a login that you define in logins;"
+                    + " [{'auth': " + PASSWORD + "}] for a password; [{'allow': ['ADDRESS/BITS']}] for an allow list;"
+                    + " or [] if it restricts nothing");
 
     private static final String TRAEFIK_FORWARD_AUTH_PORT = "4181";
 
-    /** Returns the problem with its advice, if it is about a middleware. */
+    /** Returns the problem with its advice, if that depends on other containers. */
     Problem complete(Problem problem) {
+        if (problem.is(HostingProblem.CONTAINER_ENTRY_POINT_UNKNOWN)) {
+            return problem.withArgument("advice", unknownEntryPoints()).withArgument("choices", CHOICES);
+        }
         if (!problem.is(HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED)) {
             return problem;
         }
         String name = problem.argument("middleware");
-        return problem.withArgument("advice", UntrustedText.printable(replacement(name)));
+        String replacement = replacement(name);
+        if (!replacement.isEmpty()) {
+            return problem.withArgument("advice", UntrustedText.printable(replacement));
+        }
+        return HostingProblem.CONTAINER_MIDDLEWARE_UNKNOWN.of(
+                arg("containers", problem.argument("containers")),
+                arg("middleware", name),
+                arg("reason", problem.argument("reason")),
+                arg("file", problem.argument("file")),
+                arg("advice", mapping(name, TextNode.valueOf(CHOICE).toString())),
+                arg("choices", CHOICES));
     }
 
+    /** Returns an empty string if the labels do not tell what the middleware does. */
     private String replacement(String name) {
         var all = new TraefikOptions(definitions.optionsOf(name));
         String kind = all.left().stream().findFirst().orElse("").split("\\.", -1)[0];
@@ -74,7 +101,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
                                                         .replaceFirst("[0-9]$", "$0s"),
                                                 positive(options, "burst").orElse(average)))
                                 .orElse("[]"));
-            case "basicauth", "digestauth" -> template(name, "'auth': {'users': {'NAME': 'HASH'}}");
+            case "basicauth", "digestauth" -> template(name, "'auth': " + PASSWORD);
             case "ipallowlist", "ipwhitelist" -> template(name, "'allow': ['ADDRESS/BITS']");
             case "headers" -> template(name, "'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
             case "redirectregex", "redirectscheme" ->
@@ -89,7 +116,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
             case "addprefix" -> template(name, "'when': {'paths': '/'}, 'rewrite': {'path': 'PREFIX'}");
             case "stripprefix", "stripprefixregex" ->
                 template(name, "'when': {'paths': 'PATH'}, 'rewrite': {'path': '/'}");
-            default -> byName(name);
+            default -> "";
         };
     }
 
@@ -102,48 +129,62 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         return recognized ? Optional.of(mapping(name, filters)) : Optional.empty();
     }
 
-    /** Guesses what an unknown middleware does. Unless its name rules that out, the guess restricts access. */
-    private static String byName(String name) {
-        String login = "[{'auth': {'login': 'sso'}}]";
-        String filters = LOGIN_NAME.matcher(name).find() ? login : "[{'allow': ['private']}]";
-        if (HEADERS_NAME.matcher(name).matches()) {
-            filters = "[{'headers': {'response': {'set': {'X-Content-Type-Options': 'nosniff'}}}}]";
-        }
-        return mapping(name, json(filters))
-                + " That is a guess from its name, so compare it with Traefik's definition."
-                + json(" For a login that you define in logins, write " + login + ". For an allow list, write"
-                        + " [{'allow': ['192.0.2.0/24']}]. If it restricts nothing, write [].");
-    }
-
     /** Returns the setting for a label, given as NAME=VALUE. A label that may mark private containers is not filled in. */
     static String constraint(String label) {
-        boolean doubtful = PRIVATE_LABEL.matcher(label).find();
+        boolean doubtful = !PUBLIC_LABEL.matcher(label).matches();
         return UntrustedText.printable(
                 "if a label marks your public containers, give it to all of them, also to those with scrimp labels. Then add this to the configuration and restart: "
                         + json("'docker': {'constraint': {'label': %s, 'filters': [{'allow': ['private']}]}}")
                                 .formatted(TextNode.valueOf(doubtful ? "NAME=VALUE" : label))
-                        + (doubtful ? ", with that label in place of NAME=VALUE" : ""));
+                        + (doubtful ? ", with that label in place of NAME=VALUE" : "")
+                        + json(". The network 'private' includes every container, and excludes Tailscale"));
     }
 
-    /** Returns the setting that makes unknown entry points private, and leaves the others as they are. */
-    static String entryPoints(List<String> names, DockerConfig config) {
+    /** Asks about every entry point in use, because one with a conventional name may have middlewares too. */
+    private String unknownEntryPoints() {
         ObjectNode mapping = Json.object();
-        if (config.entrypoints().isEmpty()) {
-            TraefikEntryPoints.CONVENTIONAL.forEach(mapping::putArray);
+        containers.stream()
+                .filter(neighbour -> neighbour.labels().fromTraefik())
+                .flatMap(neighbour -> new TraefikLabels(neighbour.container()).usedEntryPoints().stream())
+                .filter(name -> !name.isEmpty() && !config.entrypoints().containsKey(name))
+                .sorted()
+                .forEach(name -> mapping.put(name, CHOICE));
+        return UntrustedText.printable(json("'docker': {'entrypoints': ") + mapping + "}");
+    }
+
+    /**
+     * Returns the setting for the routers on several entry points that restrict access differently. The entry points keep
+     * their own filters, so that no other router admits more clients. The user must type the network, because the one in
+     * an allow list may include the containers, which would then skip the login.
+     */
+    static String combinedEntryPoints(List<String> names, DockerConfig config) {
+        List<Filter> beyondAllowLists = TraefikEntryPoints.filters(names, config).stream()
+                .map(filters -> filters.stream().filter(DockerConfig::restricts).toList())
+                .filter(filters -> !filters.stream().allMatch(filter -> isUnconditional(filter, "allow")))
+                .flatMap(List::stream)
+                .toList();
+        String filters = json("'FILTERS'");
+        if (beyondAllowLists.isEmpty()) {
+            filters = json("[{'allow': ['ADDRESS/BITS']}]");
+        } else if (beyondAllowLists.size() == 1 && isUnconditional(beyondAllowLists.get(0), "auth")) {
+            JsonNode auth = ConfigJson.toJson(beyondAllowLists.get(0).written()).path("auth");
+            if (!auth.has("client-ca")) {
+                filters = json("[{'unless': {'clients': ['ADDRESS/BITS']}, 'auth': %s}]")
+                        .formatted(auth.has("login") ? auth : json(PASSWORD));
+            }
         }
-        names.stream()
-                .filter(name -> !mapping.has(name))
-                .forEach(name ->
-                        mapping.putArray(name).addObject().putArray("allow").add("private"));
-        return UntrustedText.printable(json(
-                        "merge this into the configuration and restart, with [] for each public entry point: 'docker': {'entrypoints': ")
-                + mapping + "}");
+        return UntrustedText.printable(json("'docker': {'entrypoints': {'%s': %s}}")
+                .formatted(TraefikEntryPoints.combination(names, config), filters));
+    }
+
+    private static boolean isUnconditional(Filter filter, String kind) {
+        return filter.written().entries().keySet().equals(Set.of(kind));
     }
 
     private String forwardAuth(String middleware, TraefikOptions options) {
         String name = ContainerLabels.fitting(middleware, ContainerLabels.MAX_NAME_CHARS);
         List<Neighbour> users = containers.stream()
-                .filter(container -> container.middlewares().contains(middleware))
+                .filter(neighbour -> neighbour.middlewares().contains(middleware))
                 .toList();
         Matcher address = ADDRESS.matcher(options.text("address").orElse(""));
         boolean shown = address.matches();
@@ -190,19 +231,19 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         String host = address.group("host");
         int port = Integer.parseInt(Objects.requireNonNullElse(address.group("port"), "80"));
         Map<String, String> byService = new HashMap<>();
-        for (Neighbour container : containers) {
-            boolean named = container.name().equals(host)
-                    || container.labels().service().endsWith("/" + host);
-            for (Labelled labelled : container.labels().parsed()) {
+        for (Neighbour neighbour : containers) {
+            boolean named = neighbour.container().name().equals(host)
+                    || neighbour.labels().service().endsWith("/" + host);
+            for (Labelled labelled : neighbour.labels().parsed()) {
                 Application application = labelled.config();
                 boolean matches = named
                         ? application.applicationPort() == port
                         : address.group("port") == null
                                 && application.domains().contains(host)
-                                && container.labels().parsed().size() == 1
-                                && !container.middlewares().contains(middleware);
+                                && neighbour.labels().parsed().size() == 1
+                                && !neighbour.middlewares().contains(middleware);
                 if (matches) {
-                    byService.putIfAbsent(container.labels().service(), application.name());
+                    byService.putIfAbsent(neighbour.labels().service(), application.name());
                 }
             }
         }

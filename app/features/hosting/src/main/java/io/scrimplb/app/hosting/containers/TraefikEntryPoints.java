@@ -29,14 +29,8 @@ final class TraefikEntryPoints {
         if (mapped.isEmpty()) {
             return names.isEmpty() || !Collections.disjoint(CONVENTIONAL, names) ? List.of(List.of()) : List.of();
         }
-        Set<String> used = new TreeSet<>(names.isEmpty() ? mapped.keySet() : names);
-        if (!Collections.disjoint(TLS, used)) {
-            // Port 80 usually redirects to port 443, so it must not open what port 443 protects.
-            used.removeAll(List.of("web", "http"));
-        }
-        used.retainAll(mapped.keySet());
         Map<List<Map<String, String>>, List<Filter>> distinct = new LinkedHashMap<>();
-        for (String name : used) {
+        for (String name : used(names, config)) {
             List<Filter> filters = mapped.getOrDefault(name, List.of());
             if (filters.stream().noneMatch(DockerConfig::restricts)) {
                 return List.of(filters);
@@ -44,7 +38,23 @@ final class TraefikEntryPoints {
             var labels = filters.stream().map(TraefikMiddlewares::labelsOf).toList();
             distinct.putIfAbsent(labels, filters);
         }
-        return List.copyOf(distinct.values());
+        List<Filter> combined = mapped.get(combination(names, config));
+        return distinct.size() > 1 && combined != null ? List.of(combined) : List.copyOf(distinct.values());
+    }
+
+    /** Returns the key of {@code docker.entrypoints} that decides if a router's entry points disagree. */
+    static String combination(List<String> names, DockerConfig config) {
+        return String.join("+", used(names, config));
+    }
+
+    private static Set<String> used(List<String> names, DockerConfig config) {
+        Set<String> used = new TreeSet<>(names.isEmpty() ? config.entrypoints().keySet() : names);
+        if (!Collections.disjoint(TLS, used)) {
+            // Port 80 usually redirects to port 443, so it must not open what port 443 protects.
+            used.removeAll(List.of("web", "http"));
+        }
+        used.removeIf(name -> name.contains("+") || !config.entrypoints().containsKey(name));
+        return used;
     }
 
     static boolean isPublic(List<String> names, DockerConfig config) {

@@ -41,7 +41,7 @@ final class TraefikLabels {
 
     /** Matches the names that users invent for Traefik's constraints, and none of Traefik's own labels. */
     private static final Pattern INVENTED = Pattern.compile(
-            "(?i)traefik\\.(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
+            "(?i)traefik\\.(?!.*middleware)(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
 
     /**
      * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
@@ -50,7 +50,9 @@ final class TraefikLabels {
     private static final Pattern HARMLESS =
             Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|rulesyntax|observability\\..*");
 
-    private static final String TRANSPORT = "loadbalancer.serverstransport";
+    static final String TRANSPORT = "loadbalancer.serverstransport";
+    static final String PASS_HOST = "loadbalancer.passhostheader";
+    static final String SET_TWICE = " (set twice)";
 
     private static final Map<String, String> SERVICE_KEYS = Map.of(
             "loadbalancer.server.port", "port",
@@ -59,16 +61,6 @@ final class TraefikLabels {
             "loadbalancer.healthcheck.hostname", "health.host",
             "loadbalancer.healthcheck.interval", "health.interval",
             "loadbalancer.healthcheck.timeout", "health.timeout");
-
-    /** For the unsupported keys of routers and services, the Scrimp label that serves the same purpose. */
-    private static final Map<String, String> REPLACEMENTS = Map.of(
-            "rule", "domains, with scrimp.paths or scrimp.filters.0.when",
-            "service", "port",
-            "tls.options", "filters.0.auth.client-ca",
-            "loadbalancer.passhostheader", "filters.0.rewrite.host",
-            "loadbalancer.server.url", "port",
-            "loadbalancer.server.weight", "weight",
-            "loadbalancer.strategy", "balance");
 
     /** Matches the usual spellings of a rule for all hosts, such as {@code HostRegexp(`{host:.+}`)}. */
     private static final Pattern ANY_HOST =
@@ -94,15 +86,19 @@ final class TraefikLabels {
             "retry",
             "stripprefix");
 
-    /** Finds the parts of a rule that exclude requests by something other than their host or path. */
-    private static final Pattern RESTRICTING_RULE =
-            Pattern.compile("(?i)!|\\b(ClientIP|Header|Method|Query)\\w*\\s*\\(");
+    /** Matches the keys of a service that are known not to restrict access. */
+    static final Pattern OPEN_SERVICE_KEY =
+            Pattern.compile("loadbalancer\\.(server|(passive)?healthcheck|sticky|strategy"
+                    + "|passhostheader|responseforwarding|proxyprotocol|terminationdelay).*");
 
-    /** Matches the restricting labels of TCP routers and of Traefik 1. */
-    private static final Pattern RESTRICTING_LABEL = Pattern.compile(
-            "traefik\\.(tcp\\.routers\\.[^.]+\\.(middlewares|tls\\.options)|([^.]+\\.)?frontend\\.(auth|whitelist).*)");
+    /** Matches the labels outside of routers that are known not to restrict access, including those of Traefik 1. */
+    private static final Pattern OPEN_LABEL = Pattern.compile(
+            "traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
+                    + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
+                    + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
+                    + "|([^.]+\\.)?(port|protocol|backend(\\..*)?|frontend\\.(passhostheader|priority|(headers|redirect)\\..*)))");
 
-    private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp)\\.routers\\.[^.]+\\.(.+)");
+    private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp|udp)\\.routers\\.[^.]+\\.(.+)");
 
     record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
         /** Returns Traefik's priority, which by default is the length of the rule. */
@@ -146,6 +142,7 @@ final class TraefikLabels {
     }
 
     private final Container container;
+    private final TraefikLabelAdvice advice;
     private final boolean optsIn;
     private final boolean disabled;
 
@@ -163,6 +160,12 @@ final class TraefikLabels {
     /** The first reason why each middleware has no translation. */
     private final Map<String, String> unmapped = new TreeMap<>();
 
+    /** What {@code docker.entrypoints} lacks. */
+    private final List<Problem> entryPointProblems = new ArrayList<>();
+
+    /** The names of the routers whose rules cannot become routes. */
+    private final List<String> unsupportedRules = new ArrayList<>();
+
     /** The routers that become routes. */
     private final List<Router> routers = new ArrayList<>();
 
@@ -171,13 +174,14 @@ final class TraefikLabels {
 
     TraefikLabels(Container container) {
         this.container = container;
+        this.advice = new TraefikLabelAdvice(container);
         Map<String, String> labels = new TreeMap<>();
         container.labels().forEach((label, value) -> {
             String name = label.toLowerCase(Locale.ROOT);
             String earlier = labels.putIfAbsent(name, value.strip());
             if (earlier != null && !earlier.equals(value.strip())) {
                 // No label with this name is supported, so whatever depends on the ambiguous label is refused.
-                labels.put(name + " (set twice)", QuotedText.MASK);
+                labels.put(name + SET_TWICE, QuotedText.MASK);
             }
         });
         labels.keySet().removeIf(label -> !label.startsWith(PREFIX) || label.startsWith("traefik.docker."));
@@ -202,15 +206,32 @@ final class TraefikLabels {
         }
     }
 
-    private void refuseUnknown(String label, String value) {
-        String advice = Translation.replacement(
-                label.matches("traefik\\.(tcp|udp)\\..*") ? "protocol, with scrimp.listen-port" : "domains");
-        refusals.add(Translation.refusal(label, value)
-                + inventedLabels().stream()
-                        .filter(invented -> invented.equalsIgnoreCase(label + "=" + value))
-                        .findFirst()
-                        .map(invented -> "; " + TraefikAdvice.constraint(invented))
-                        .orElse(advice));
+    private void refuseUnknownLabels(DockerConfig config, Shared shared) {
+        boolean hasWebsites = !all("routers").isEmpty() || !all("services").isEmpty();
+        Set<String> protocols = new HashSet<>();
+        unknown.forEach((label, value) -> {
+            String protocol = label.split("\\.", -1)[1];
+            Optional<String> invented = inventedLabels().stream()
+                    .filter((label + "=" + value)::equalsIgnoreCase)
+                    .findFirst();
+            if (protocol.equals("tcp") || protocol.equals("udp")) {
+                if (protocols.add(protocol)) {
+                    refuse(label, value, advice.forPort(protocol, hasWebsites));
+                }
+            } else if (invented.isPresent()) {
+                refuse(label, value, "; " + TraefikAdvice.constraint(invented.get()));
+            } else if (restricts(label, value, config, shared)) {
+                refuse(label, value, TraefikLabelAdvice.forUnknown());
+            } else {
+                refuse(label, value, hasWebsites ? "; correct or remove it" : Translation.replacement("domains"));
+            }
+        });
+    }
+
+    /** Recognizes Traefik's own container by its official image, or by the router of its dashboard. */
+    static boolean isTraefikItself(Container container) {
+        return "Traefik".equals(container.labels().get("org.opencontainers.image.title"))
+                || container.labels().containsValue("api@internal");
     }
 
     /** Returns the labels that may be meant for a constraint, as NAME=VALUE. */
@@ -251,16 +272,24 @@ final class TraefikLabels {
         return members != null && options.size() == 1 ? names(members) : List.of();
     }
 
-    /** Returns the problems of the middlewares that {@link #translate} has refused, for {@link TraefikAdvice} to complete. */
-    List<Problem> unmapped() {
-        return unmapped.entrySet().stream()
-                .map(middleware -> HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
-                        arg("file", Installation.CURRENT.configurationFile()),
-                        arg("container", UntrustedText.printable(container.name())),
-                        arg("middleware", UntrustedText.printable(middleware.getKey())),
-                        arg("reason", UntrustedText.printable(middleware.getValue())),
-                        arg("advice", "")))
-                .toList();
+    /** Returns the settings that {@link #translate} has missed, for {@link TraefikAdvice} to complete. */
+    private List<Problem> missingSettings() {
+        List<Problem> problems = new ArrayList<>(entryPointProblems);
+        unmapped.forEach((middleware, reason) -> problems.add(HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
+                ContainerRefusals.naming(container),
+                arg("file", Installation.CURRENT.configurationFile()),
+                arg("middleware", UntrustedText.printable(middleware)),
+                arg("reason", UntrustedText.printable(reason)),
+                arg("advice", ""))));
+        return problems;
+    }
+
+    private void refuseUnknownEntryPoint() {
+        entryPointProblems.add(HostingProblem.CONTAINER_ENTRY_POINT_UNKNOWN.of(
+                ContainerRefusals.naming(container),
+                arg("file", Installation.CURRENT.configurationFile()),
+                arg("advice", ""),
+                arg("choices", "")));
     }
 
     /**
@@ -284,25 +313,46 @@ final class TraefikLabels {
                         .findFirst());
     }
 
+    /** A label may restrict access unless it is known not to. */
     private boolean restricts(String label, String value, DockerConfig config, Shared shared) {
-        if (RESTRICTING_LABEL.matcher(label).matches()) {
-            return true;
-        }
-        Matcher router = ROUTER_KEY.matcher(label);
-        if (!router.matches() || value.isEmpty()) {
+        if (!label.startsWith(PREFIX) || value.isEmpty()) {
             return false;
         }
+        if (label.endsWith(".frontend.rule")) {
+            return !value.matches("Host:[^;]*");
+        }
+        if (label.endsWith(".frontend.entrypoints")) {
+            return !TraefikEntryPoints.isPublic(names(value), config);
+        }
+        Matcher router = ROUTER_KEY.matcher(label);
+        if (!router.matches()) {
+            return !OPEN_LABEL.matcher(label).matches()
+                    && !TraefikAdvice.PUBLIC_LABEL.matcher(label + "=" + value).matches()
+                    && config.constraint()
+                            .filter(constraint -> constraint.label().equalsIgnoreCase(label))
+                            .isEmpty();
+        }
+        boolean http = router.group(1).equals("http");
         return switch (router.group(2).replaceFirst("\\[[0-9]+]$", "")) {
             case "middlewares" ->
-                !names(value).stream()
-                        .allMatch(name -> config.middlewares().containsKey(name)
-                                ? config.middlewares().get(name).stream().noneMatch(DockerConfig::restricts)
-                                : isOpen(definitions(name, shared)));
-            case "entrypoints" -> router.group(1).equals("http") && !TraefikEntryPoints.isPublic(names(value), config);
-            case "rule" -> RESTRICTING_RULE.matcher(value).find();
+                !http
+                        || !names(value).stream()
+                                .allMatch(name -> config.middlewares().containsKey(name)
+                                        ? config.middlewares().get(name).stream()
+                                                .noneMatch(DockerConfig::restricts)
+                                        : isOpen(definitions(name, shared)));
+            case "entrypoints" -> http && !TraefikEntryPoints.isPublic(names(value), config);
+            case "rule" -> TraefikRule.parse(value).isEmpty() && !isReplacedByOwnRoutes(value);
             case "tls.options" -> !value.equals("default");
-            default -> false;
+            case "service", "priority", "tls.passthrough" -> false;
+            default -> !HARMLESS.matcher(router.group(2)).matches();
         };
+    }
+
+    /** Returns whether a rule has only hosts, or also paths if the container has its own label for them. */
+    private boolean isReplacedByOwnRoutes(String rule) {
+        boolean hasPaths = container.labels().keySet().stream().anyMatch(label -> label.startsWith("scrimp.paths"));
+        return TraefikRule.usesOnly(rule, hasPaths ? "(Host|Path)\\w*" : "Host\\w*");
     }
 
     private static boolean isOpen(List<Definition> middleware) {
@@ -310,6 +360,12 @@ final class TraefikLabels {
                 && middleware.stream()
                         .flatMap(definition -> definition.options().keySet().stream())
                         .allMatch(option -> OPEN_MIDDLEWARES.contains(option.split("\\.", -1)[0]));
+    }
+
+    List<String> usedEntryPoints() {
+        return all("routers").values().stream()
+                .flatMap(router -> entryPoints(router).stream())
+                .toList();
     }
 
     List<String> usedMiddlewares() {
@@ -335,7 +391,7 @@ final class TraefikLabels {
         }
         config.constraint()
                 .ifPresent(constraint -> unknown.remove(constraint.label().toLowerCase(Locale.ROOT)));
-        unknown.forEach(this::refuseUnknown);
+        refuseUnknownLabels(config, shared);
         Optional<String> defaultRule =
                 config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
         if (all("routers").isEmpty() && refusals.isEmpty()) {
@@ -350,9 +406,10 @@ final class TraefikLabels {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             List<List<SettingsLayer.Filter>> filters = TraefikEntryPoints.filters(entryPoints(keys), config);
             if (filters.size() > 1) {
-                refusals.add("the router " + UntrustedText.printable(name)
-                        + " is on private entry points with different filters;"
-                        + " give them the same filters in docker.entrypoints");
+                entryPointProblems.add(HostingProblem.CONTAINER_ENTRY_POINTS_DIFFER.of(
+                        ContainerRefusals.naming(container),
+                        arg("file", Installation.CURRENT.configurationFile()),
+                        arg("advice", TraefikAdvice.combinedEntryPoints(entryPoints(keys), config))));
             }
             if (filters.isEmpty() && !config.entrypoints().isEmpty()) {
                 unserved.add(keys);
@@ -373,14 +430,15 @@ final class TraefikLabels {
                 .anyMatch(
                         other -> router.yieldsTo(other) || redirectsTo(router, other) || isAlsoPublic(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
+        unsupportedRules.forEach(name -> refuseRule(name, config));
         if (routers.isEmpty() && refusals.isEmpty()) {
-            List<String> names = unserved.stream()
-                    .flatMap(keys -> entryPoints(keys).stream())
-                    .toList();
-            refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists"
-                    + (names.isEmpty() ? "" : "; " + TraefikAdvice.entryPoints(names, config)));
+            if (unserved.isEmpty()) {
+                refusals.add("its routers only redirect to https");
+            } else {
+                refuseUnknownEntryPoint();
+            }
         }
-        return new Translation(applications(), refusals);
+        return new Translation(applications(), refusals, missingSettings());
     }
 
     /** Returns the routers that {@link #translate} has turned into routes. */
@@ -400,7 +458,7 @@ final class TraefikLabels {
         for (Router router : routers) {
             TraefikRule rule = router.rule();
             if (served.add(router.rule()) || !router.middlewares().redirects()) {
-                Map<String, String> application = service(router.name(), router.keys());
+                Map<String, String> application = service(router);
                 application.put("paths", String.join(",", rule.paths()));
                 if (rule.domains().isEmpty()) {
                     application.put("domains", "[]");
@@ -492,7 +550,7 @@ final class TraefikLabels {
             refusals.add("it has no label traefik.http.routers." + UntrustedText.printable(name)
                     + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
         } else if (rule.isEmpty()) {
-            refuse("routers", name, "rule", written);
+            unsupportedRules.add(name);
         }
         return rule.map(parsed -> new Router(name, keys, parsed, middlewares));
     }
@@ -586,7 +644,7 @@ final class TraefikLabels {
                 && !other.middlewares().hasPrivateEntryPoint()
                 && usesTls(other.keys())
                 && other.rule().includes(router.rule())
-                && service(router.name(), router.keys()).equals(service(other.name(), other.keys()));
+                && service(router).equals(service(other));
     }
 
     /** Refuses a pair of routers if a request could pass other filters here than in Traefik. */
@@ -600,9 +658,10 @@ final class TraefikLabels {
             refusals.add("the routers "
                     + UntrustedText.printable(
                             Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
-                    + " match the same requests but have different middlewares"
-                    + Translation.replacement("filters.0.when"));
-        } else if (!service(router.name(), router.keys()).equals(service(other.name(), other.keys()))
+                    + " match the same requests but have different middlewares; keep only the stricter router."
+                    + " To exempt some clients or paths, write its middleware in docker.middlewares, with an unless that also names the domain."
+                    + " If the routers differ only in their entry points, give one router all of them");
+        } else if (!service(router).equals(service(other))
                 || (router.rule().domains().isEmpty()
                         && other.hasProtectionOf(router)
                         && !router.middlewares()
@@ -636,22 +695,21 @@ final class TraefikLabels {
             default -> HARMLESS.matcher(key).matches();
         };
         if (!honoured && key.equals("entrypoints")) {
-            refusals.add(Translation.refusal("traefik.http.routers." + router + "." + key, value) + "; "
-                    + TraefikAdvice.entryPoints(names(value), config));
+            refuseUnknownEntryPoint();
         } else if (!honoured) {
-            refuse("routers", router, key, value);
+            refuseRouterKey(router, key, value);
         }
     }
 
     /**
      * Translates a router's service into Scrimp LB labels. As in Traefik, the port defaults to the lowest exposed port.
      */
-    private Map<String, String> service(String router, Map<String, String> keys) {
+    private Map<String, String> service(Router router) {
         Set<String> services = all("services").keySet();
-        String written = keys.getOrDefault("service", "");
+        String written = router.keys().getOrDefault("service", "");
         List<String> named = written.isEmpty() ? List.copyOf(services) : names(written);
         if (named.size() > 1 || !services.containsAll(named)) {
-            refuse("routers", router, "service", written);
+            refuseRouterKey(router.name(), "service", written);
         }
         Map<String, String> labels = new HashMap<>();
         container.exposed().stream()
@@ -665,7 +723,10 @@ final class TraefikLabels {
                     } else if (key.startsWith("loadbalancer.sticky") && !value.equals("false")) {
                         labels.put("sticky", "true");
                     } else if (!isRedundant(key, value)) {
-                        refuse("services", service, key, value);
+                        refuse(
+                                "traefik.http.services." + service + "." + key,
+                                value,
+                                advice.forService(key, router, routers));
                     }
                 }));
         return labels;
@@ -675,7 +736,7 @@ final class TraefikLabels {
     private boolean isRedundant(String key, String value) {
         return key.equals(TRANSPORT)
                 ? container.labels().keySet().stream().anyMatch(label -> label.startsWith("scrimp.backend-tls"))
-                : key.equals("loadbalancer.passhostheader") && value.equals("true");
+                : key.equals(PASS_HOST) && value.equals("true");
     }
 
     /**
@@ -695,16 +756,22 @@ final class TraefikLabels {
         return all(kind).getOrDefault(name, Map.of());
     }
 
-    private void refuse(String kind, String name, String key, String value) {
-        String advice;
-        if (key.equals(TRANSPORT)) {
-            advice = "; if the container has a self-signed certificate, add the label scrimp.backend-tls.insecure=true";
-        } else if (value.endsWith("@internal")) {
-            advice = "; give Traefik's own container the label scrimp.enable=false";
-        } else {
-            advice = Translation.replacement(
-                    REPLACEMENTS.getOrDefault(key, key.contains("healthcheck") ? "health" : "domains"));
-        }
-        refusals.add(Translation.refusal("traefik.http." + kind + "." + name + "." + key, value) + advice);
+    private void refuseRule(String name, DockerConfig config) {
+        Map<String, String> keys = keys("routers", name);
+        String rule = keys.getOrDefault("rule", "");
+        // A plain HTTP router may only redirect, and must not take the place of an HTTPS router.
+        List<Router> siblings = routers.stream()
+                .filter(other -> usesTls(other.keys()) || !usesTls(keys))
+                .toList();
+        boolean restricted = keys.containsKey("middlewares") || !TraefikEntryPoints.isPublic(entryPoints(keys), config);
+        refuse("traefik.http.routers." + name + ".rule", rule, advice.forRule(rule, siblings, restricted));
+    }
+
+    private void refuseRouterKey(String router, String key, String value) {
+        refuse("traefik.http.routers." + router + "." + key, value, advice.forRouter(key, value));
+    }
+
+    private void refuse(String label, String value, String remedy) {
+        refusals.add(Translation.refusal(label, value) + UntrustedText.printable(remedy));
     }
 }

@@ -52,6 +52,17 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
                 : Optional.empty();
     }
 
+    /**
+     * Returns whether a rule, which need not be supported, has no negation and only certain matchers.
+     *
+     * @param matchers a regular expression for their names
+     */
+    static boolean usesOnly(String rule, String matchers) {
+        return rule.replaceAll("`[^`]*`|\"[^\"]*\"", "")
+                .replaceAll("(?i)\\b(" + matchers + ")\\b", "")
+                .matches("[\\s(),&|]*");
+    }
+
     /** Returns whether this rule has every route of {@code other}. */
     boolean includes(TraefikRule other) {
         return sharesDomainWith(other) && domains.containsAll(other.domains) && paths.containsAll(other.paths);

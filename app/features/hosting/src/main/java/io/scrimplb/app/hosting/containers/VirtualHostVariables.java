@@ -48,7 +48,7 @@ final class VirtualHostVariables {
         if (!verify.equals("off")) {
             refusals.add(Translation.refusal(VERIFY_CLIENT, verify));
         }
-        return new Translation(Map.of("", labels), refusals);
+        return new Translation(Map.of("", labels), refusals, List.of());
     }
 
     /** Returns the name of a variable or label with which nginx-proxy restricts access to the container. */

@@ -255,7 +255,6 @@ final class ContainerLabelsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                ROUTER + "entrypoints=websecure,internal",
                 ROUTER + "tls.options=mtls@file",
                 ROUTER + "service=api@internal",
                 ROUTER + "new-in-version-4=x",
@@ -266,6 +265,11 @@ final class ContainerLabelsTest {
             })
     void whatCannotBeHonouredKeepsTheContainerOut(String label) {
         assertRefused(read(RULE, label), label + " is not supported");
+    }
+
+    @Test
+    void anUnknownEntryPointKeepsTheContainerOut() {
+        assertRefused(read(RULE, ROUTER + "entrypoints=websecure,internal"), "docker.entrypoints");
     }
 
     @Test

@@ -1,9 +1,5 @@
 package io.scrimplb.app.hosting.containers;
 
-import java.util.regex.Pattern;
-import io.scrimplb.app.routing.problems.ReportedProblems;
-import io.scrimplb.membership.MemberProblems;
-import io.scrimplb.app.model.problem.Problem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,9 +7,12 @@ import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.config.DockerSchema;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.containers.engine.Image;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.routing.problems.ReportedProblems;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,8 +77,12 @@ final class TraefikLabelsTest {
         table.put(Container.of(json, Set.of()), inherited ? Image.of(json, Set.of()) : Image.NONE, now);
     }
 
+    private List<String> confirmationLines() {
+        return table.unconfirmedRoutes().lines(ApplicationDefaults.BUILT_IN);
+    }
+
     private List<String> routes() {
-        return table.confirmationLines().stream()
+        return confirmationLines().stream()
                 .filter(line -> !line.startsWith("Note:"))
                 .toList();
     }
@@ -262,10 +266,10 @@ final class TraefikLabelsTest {
     @Test
     void theConfirmationNamesTheRequestsThatChangeContainers() {
         run("hook", "R.c.rule=Host(`a.test`)&&Method(`POST`)");
-        assertThat(table.confirmationLines()).isEmpty();
+        assertThat(confirmationLines()).isEmpty();
         run("web", RULE);
         run("admin", "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`)");
-        assertThat(table.confirmationLines())
+        assertThat(confirmationLines())
                 .hasSize(4)
                 .anyMatch(line -> line.contains("whole segments"))
                 .anyMatch(line -> line.contains("hook is not served"));
@@ -330,6 +334,7 @@ final class TraefikLabelsTest {
                 "R.a.parentRefs=guard",
                 "R.middlewares=auth",
                 "traefik.middlewares=auth",
+                "traefik.internal=true",
                 "traefik.http.router.a.middlewares=auth",
                 "traefik.https.routers.a.middlewares=auth",
                 "traefik.http.services.a.middlewares=auth",
@@ -488,7 +493,7 @@ final class TraefikLabelsTest {
         run("web", "R.a.rule=Host(`a.example.com`)");
         run("traefik", "scrimp.enable=false R.t.tls.domains[0].sans=example.com,*.example.com", inherited);
 
-        assertThat(table.confirmationLines().toString().contains("below *.example.com"))
+        assertThat(confirmationLines().toString().contains("below *.example.com"))
                 .isEqualTo(used);
     }
 
@@ -625,7 +630,12 @@ final class TraefikLabelsTest {
 
     private static String found(String regex, String text) {
         assertThat(text).containsPattern(regex);
-        return Pattern.compile(regex).matcher(text).results().findFirst().orElseThrow().group(1);
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
     }
 
     private static String filledIn(String hint) {
@@ -664,7 +674,9 @@ final class TraefikLabelsTest {
         assertRefused("may restrict access");
         assertThat(problems().toString()).doesNotContain("scrimp.domains");
 
-        run("web", RULE + LAN + "R.a." + found("did you mean \"(.*?)\"", problems().toString()) + "=m");
+        run(
+                "web",
+                RULE + LAN + "R.a." + found("did you mean \"(.*?)\"", problems().toString()) + "=m");
 
         assertThat(routes()).containsExactly(PROTECTED);
     }
@@ -678,14 +690,15 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=s",
-        "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/x`) scrimp.paths=/x",
-        "traefik.enable=true traefik.docker.network=web traefik.external=true",
-        "traefik.port=80 traefik.frontend.rule=Host:a.test traefik.frontend.entryPoints=http,https",
-        "traefik.tcp.routers.a.rule=HostSNI(`*`) traefik.tcp.routers.a.entrypoints=ssh traefik.tcp.routers.a.tls.passthrough=true",
-        "traefik.http.services.s.loadbalancer.responseForwarding.flushInterval=1ms"
-    })
+    @ValueSource(
+            strings = {
+                "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=s",
+                "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/x`) scrimp.paths=/x",
+                "traefik.enable=true traefik.docker.network=web traefik.external=true",
+                "traefik.port=80 traefik.frontend.rule=Host:a.test traefik.frontend.entryPoints=http,https",
+                "traefik.tcp.routers.a.rule=HostSNI(`*`) traefik.tcp.routers.a.entrypoints=ssh traefik.tcp.routers.a.tls.passthrough=true",
+                "traefik.http.services.s.loadbalancer.responseForwarding.flushInterval=1ms"
+            })
     void ownDomainsReplaceUnsupportedLabelsThatRestrictNothing(String labels) {
         run("web", labels + " scrimp.domains=a.test");
         assertThat(problems()).isEmpty();
@@ -715,11 +728,12 @@ final class TraefikLabelsTest {
         paste(filledIn(merged));
         runOnEntryPoints();
 
-        assertThat(routes()).containsExactly(
-                "both: both.test/ (only after a login, except from 10.0.0.0/8)",
-                "every: every.test/ (only after a login, except from 10.0.0.0/8)",
-                "home: home.test/ (only from 10.0.0.0/8)",
-                "outside: outside.test/ (only after a login)");
+        assertThat(routes())
+                .containsExactly(
+                        "both: both.test/ (only after a login, except from 10.0.0.0/8)",
+                        "every: every.test/ (only after a login, except from 10.0.0.0/8)",
+                        "home: home.test/ (only from 10.0.0.0/8)",
+                        "outside: outside.test/ (only after a login)");
     }
 
     @ParameterizedTest
@@ -748,10 +762,12 @@ final class TraefikLabelsTest {
     void fourMissingSettingsAreFourProblemsThatABackendCanReportInFull(int containers) {
         put("traefik", "R.t.rule=Host(`t.test`) R.t.service=api@internal", false, "exited");
         for (int i = 1; i <= containers; i++) {
-            run("media-service-" + i, ("R.r#.rule=Host(`r#.test`) R.r#.entrypoints=lan traefik.external=true"
-                    + " R.r#.middlewares=https-redirect@file,no-auth@file").replace("#", "" + i));
+            run(
+                    "media-service-" + i,
+                    ("R.r#.rule=Host(`r#.test`) R.r#.entrypoints=lan traefik.external=true"
+                                    + " R.r#.middlewares=https-redirect@file,no-auth@file")
+                            .replace("#", "" + i));
         }
-        System.out.println("MEASURED " + problems().size() + " " + problems().toString().split(" ").length);
 
         assertThat(problems()).hasSize(4).allSatisfy(problem -> {
             assertThat(problem.message()).contains("containers media-service-1, ", "media-service-16");
@@ -769,11 +785,12 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"R.t.service=api@internal R.t.middlewares=x@file", "org.opencontainers.image.title=Traefik"})
+    @ValueSource(
+            strings = {"R.t.service=api@internal R.t.middlewares=x@file", "org.opencontainers.image.title=Traefik"})
     void aStoppedTraefikIsNoProblemAndStillDefinesItsMiddlewares(String labels) {
         run("web", USER);
         put("proxy", LAN + "R.t.rule=Host(`t.test`) " + labels, false, "exited");
-        assertThat(table.confirmationLines()).containsExactly(PROTECTED);
+        assertThat(confirmationLines()).containsExactly(PROTECTED);
         assertThat(problems().toString()).doesNotContain("proxy");
 
         run("proxy", LAN + "R.t.rule=Host(`t.test`) " + labels);
@@ -788,14 +805,15 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "R.a.rule=Host(`a.test`)&&Method(`GET`)",
-        "R.a.tls.options=mutual@file",
-        "traefik.http.services.s.loadbalancer.passHostHeader=false"
-    })
+    @ValueSource(
+            strings = {
+                "R.a.rule=Host(`a.test`)&&Method(`GET`)",
+                "R.a.tls.options=mutual@file",
+                "traefik.http.services.s.loadbalancer.passHostHeader=false"
+            })
     void aHintDoesNotChangeAFilterThatTheContainerHas(String label) {
         run("web", RULE + "scrimp.filters.0.allow=10.0.0.0/8 " + label);
-        assertRefused("scrimp.filters.1");
+        assertThat(problems()).singleElement().asString().contains("scrimp.filters.1");
     }
 
     @Test
