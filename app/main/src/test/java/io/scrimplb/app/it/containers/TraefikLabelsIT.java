@@ -634,7 +634,7 @@ class TraefikLabelsIT {
             if (containers.length > 1) {
                 run(name + "-neighbour", (rule + containers[1]).split(" "));
             }
-            port = serve(name, line.contains("scheme=https"));
+            port = serve(name, line.contains("server.scheme=https"));
             String middleware = containers[0].contains("M.") ? "R.a.middlewares=m" + name + " " : "";
             Stream.of((rule + middleware + containers[0]).split(" ")).forEach(this::edit);
             create();

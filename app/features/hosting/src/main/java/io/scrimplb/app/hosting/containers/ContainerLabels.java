@@ -107,7 +107,7 @@ record ContainerLabels(
         List<Problem> problems = new ArrayList<>(foreign.missingSettings());
         foreign.refusals()
                 .forEach(why -> problems.add(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        ContainerRefusals.naming(container), arg("reason", why))));
+                        arg("containers", ContainerRefusals.nameOf(container)), arg("reason", why))));
         boolean fromTraefik = translated && !virtualHost;
         Optional<String> lost = traefikLabels
                 .restriction(config, shared)

@@ -1,10 +1,7 @@
 package io.scrimplb.app.hosting.containers;
 
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.ProblemCode.Argument;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.MemberProblems;
 import java.util.ArrayList;
@@ -27,9 +24,9 @@ final class ContainerRefusals {
     /** For each cause, the problems by the name of their container. */
     private final Map<Problem, Map<String, Problem>> byCause = new LinkedHashMap<>();
 
-    /** Returns the argument that names the container in a problem that other containers may share. */
-    static Argument naming(Container container) {
-        return arg(CONTAINERS, "container " + UntrustedText.printable(container.name()));
+    /** Returns the argument {@code containers} for a problem that other containers may share. */
+    static String nameOf(Container container) {
+        return "container " + UntrustedText.printable(container.name());
     }
 
     void add(Container container, Problem problem) {

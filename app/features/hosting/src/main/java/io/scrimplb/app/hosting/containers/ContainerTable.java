@@ -256,7 +256,7 @@ final class ContainerTable {
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
                 .map(reason -> entry.labels.refused(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        ContainerRefusals.naming(entry.container), arg("reason", reason))))
+                        arg("containers", ContainerRefusals.nameOf(entry.container)), arg("reason", reason))))
                 .orElse(entry.labels);
     }
 
@@ -269,7 +269,8 @@ final class ContainerTable {
         if (!isUnconfirmed(entry) || labels.applications().isEmpty()) {
             return labels;
         }
-        return labels.refused(HostingProblem.CONTAINER_UNCONFIRMED.of(ContainerRefusals.naming(entry.container)));
+        return labels.refused(
+                HostingProblem.CONTAINER_UNCONFIRMED.of(arg("containers", ContainerRefusals.nameOf(entry.container))));
     }
 
     /** Users keep the old proxy for the middlewares in its labels, and as their way back. */

@@ -276,7 +276,7 @@ final class TraefikLabels {
     private List<Problem> missingSettings() {
         List<Problem> problems = new ArrayList<>(entryPointProblems);
         unmapped.forEach((middleware, reason) -> problems.add(HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
-                ContainerRefusals.naming(container),
+                arg("containers", ContainerRefusals.nameOf(container)),
                 arg("file", Installation.CURRENT.configurationFile()),
                 arg("middleware", UntrustedText.printable(middleware)),
                 arg("reason", UntrustedText.printable(reason)),
@@ -286,7 +286,7 @@ final class TraefikLabels {
 
     private void refuseUnknownEntryPoint() {
         entryPointProblems.add(HostingProblem.CONTAINER_ENTRY_POINT_UNKNOWN.of(
-                ContainerRefusals.naming(container),
+                arg("containers", ContainerRefusals.nameOf(container)),
                 arg("file", Installation.CURRENT.configurationFile()),
                 arg("advice", ""),
                 arg("choices", "")));
@@ -407,7 +407,7 @@ final class TraefikLabels {
             List<List<SettingsLayer.Filter>> filters = TraefikEntryPoints.filters(entryPoints(keys), config);
             if (filters.size() > 1) {
                 entryPointProblems.add(HostingProblem.CONTAINER_ENTRY_POINTS_DIFFER.of(
-                        ContainerRefusals.naming(container),
+                        arg("containers", ContainerRefusals.nameOf(container)),
                         arg("file", Installation.CURRENT.configurationFile()),
                         arg("advice", TraefikAdvice.combinedEntryPoints(entryPoints(keys), config))));
             }
