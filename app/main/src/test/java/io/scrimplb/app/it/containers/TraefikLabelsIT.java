@@ -567,7 +567,7 @@ class TraefikLabelsIT {
             R.a.middlewares=office@file => choose:list
             R.a.entrypoints=homesec => choose:list
             M.#USERS -R.a.middlewares R.a.middleware=# => -R.a.middleware R.a.middlewares=#
-            R.a.rule=Host(`@@`)&&Header(`Key`,`auth`) => label R.a.rule=Host(`@@`)
+            R.a.rule=Host(`@@`)&&Header(`Key`,`auth`)&&PathPrefix(`/unrelated`) => label R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated`)
             R.a.rule=Host(`@@`)&&Method(`GET`)&&ClientIP(`127.0.0.1`)&&Path(`/unrelated/a`) => label R.a.rule=Host(`@@`)
             R.a.rule=Host(`@@`)&&!PathPrefix(`/old`) => scrimp.filters.0.when.paths=/old scrimp.filters.0.respond=404 R.a.rule=Host(`@@`)
             M.#USERS R.b.rule=Host(`@@`)&&Header(`Key`,`auth`) R.b.middlewares=zip M.zip.compress=true => -R.b

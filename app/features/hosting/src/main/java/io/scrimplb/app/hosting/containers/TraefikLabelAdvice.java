@@ -31,7 +31,7 @@ final class TraefikLabelAdvice {
 
     /** Matches the parts of a rule for which a filter has a condition. */
     private static final Pattern CONDITION =
-            Pattern.compile("(Headers?|Method|ClientIP|Path)\\(`([^`{*]+(?:`, *`[^`{*]+)*+)`\\)");
+            Pattern.compile("(Headers?|Method|ClientIP|Path)\\(`([^`{*]+(?:`,\\s*`[^`{*]+)*+)`\\)");
 
     private static final Map<String, String> CONDITION_KEYS =
             Map.of("Method", "methods", "ClientIP", "clients", "Path", "exact-paths");
@@ -145,7 +145,7 @@ final class TraefikLabelAdvice {
         if (!matcher.matches()) {
             return false;
         }
-        List<String> values = List.of(matcher.group(2).split("`, *`", -1));
+        List<String> values = List.of(matcher.group(2).split("`,\\s*`", -1));
         String key = CONDITION_KEYS.get(matcher.group(1));
         if (key == null) {
             // The value may be a secret. An empty one is invalid, whereas a stranger could send a placeholder.
