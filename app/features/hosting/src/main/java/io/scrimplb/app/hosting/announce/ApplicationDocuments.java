@@ -47,7 +47,8 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
 
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
-        List<String> newlyGuarded = changes.ask(Inquiry.Question.ADDING, parse(before.key(), content))
+        List<String> newlyGuarded = changes.ask(
+                        Inquiry.Question.ADDING, parse(before.key(), content).get(0))
                 .urls();
         String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
@@ -116,6 +117,9 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
             return changes.apply(move);
         } catch (RefusedException e) {
             save(before.key(), Optional.of(before.content()), Edit.NO_DOCUMENT, author);
+            if (changes.file(move.name()).isPresent()) {
+                changes.save(move.before(), move.name());
+            }
             throw new RefusedException(
                     "it could not become an application of this machine. If you are also removing its protection,"
                             + " change the target first. The reason: " + e.getMessage());
