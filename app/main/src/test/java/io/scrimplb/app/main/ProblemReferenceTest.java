@@ -40,13 +40,15 @@ final class ProblemReferenceTest {
             replaced by values; `{name}` is the name of the application, certificate or other object that has the problem.
             """;
 
-    private final List<ProblemCode> codes = new ArrayList<>(List.of(RoutingProblem.values()));
+    private final List<ProblemCode> codes = allCodes();
 
-    ProblemReferenceTest() {
+    static List<ProblemCode> allCodes() {
+        List<ProblemCode> codes = new ArrayList<>(List.of(RoutingProblem.values()));
         codes.addAll(List.of(RegistryProblem.values()));
         codes.addAll(List.of(PlatformProblem.values()));
         codes.addAll(List.of(SettingProblem.values()));
         ScrimpModules.ALL.forEach(module -> codes.addAll(module.problemCodes()));
+        return codes;
     }
 
     @Test
