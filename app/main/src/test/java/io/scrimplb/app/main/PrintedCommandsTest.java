@@ -109,8 +109,8 @@ final class PrintedCommandsTest {
         String words = "(?:[\\w=./:@-]*[\\w/-] ){0,7}";
         Pattern unquoted = Pattern.compile("(?:" + PROGRAM + words + "|--[a-z-]+ )"
                 + "(?:%s|\\{}|\" \\+ (?![A-Z_]+\\b|Installation\\.)[^;]{1,40})");
-        // These files join the fixed parts of commands, or print "scrimp VERSION".
-        Set<String> exempt = Set.of("Installation.java", "ScrimpProgram.java");
+        // These files join the fixed parts of commands, print "scrimp VERSION", or fill a variable.
+        Set<String> exempt = Set.of("Installation.java", "ScrimpProgram.java", "MachineOrder.java");
         List<String> found = new ArrayList<>();
         for (Path file : MainSources.withEnding(".java")) {
             String source = Files.readString(file);

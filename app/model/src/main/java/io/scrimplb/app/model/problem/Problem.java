@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.problem;
 
+import java.util.regex.Pattern;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -83,6 +84,9 @@ public record Problem(
      * example, its container.
      */
     public static final String APPLICATION = "application";
+
+    /** Matches the start of a template that ends within a command in single quotes, or after a flag. */
+    private static final Pattern IN_COMMAND = Pattern.compile("(?:(?<![\\w}])'[a-z][\\w-]* [^']*|--[a-z-]+[ =])$");
 
     /** The most severe comes first. */
     public enum Severity {
@@ -283,7 +287,9 @@ public record Problem(
             int close = template.indexOf('}', open);
             String parameter = template.substring(open + 1, close);
             String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
-            text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
+            String value = arguments.getOrDefault(parameter, fallback);
+            boolean inCommand = IN_COMMAND.matcher(template).region(0, open).find();
+            text.append(template, position, open).append(inCommand ? QuotedText.forShell(value) : value);
             // Avoid doubled punctuation. If the argument ends with a period or similar, skip the template's own period.
             boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
             position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);

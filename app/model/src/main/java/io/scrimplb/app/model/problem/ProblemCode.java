@@ -19,7 +19,8 @@ public interface ProblemCode {
      * The default severity and the message templates for one kind of problem.
      *
      * <p>In a template, <code>{name}</code> is the affected object and <code>{machine}</code> is the affected machine.
-     * Other placeholders are filled from the {@linkplain #arg arguments} with their names.
+     * Other placeholders are filled from the {@linkplain #arg arguments} with their names. Write a command in single
+     * quotes: values there, and after a flag, are {@linkplain QuotedText#forShell quoted for a shell}.
      *
      * @param kind the type of the affected object, such as "application"
      * @param summary a headline without a final period

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.problem;
 
+import java.util.regex.Pattern;
 import io.scrimplb.io.UntrustedText;
 
 /** Quotes user input in messages, so that a message stays one line of reasonable length. */
@@ -8,6 +9,10 @@ public final class QuotedText {
     public static final String MASK = "********";
     /** Longer input is cut to 60 characters and an ellipsis. */
     private static final int MAX_CHARACTERS = 61;
+
+    private static final Pattern PLAIN_WORD = Pattern.compile("[\\w@:/.,+-]+");
+    private static final Pattern SAFE_IN_DOUBLE_QUOTES = Pattern.compile("[^\"'`$!\\\\]*");
+    private static final Pattern SPECIAL = Pattern.compile("[^\\w@:/.,+-]");
 
     private QuotedText() {}
 
@@ -20,8 +25,20 @@ public final class QuotedText {
         return UntrustedText.printable(UntrustedText.shorten(text, MAX_CHARACTERS));
     }
 
-    /** Returns the text as one word of a shell command. */
-    public static String forShell(String text) {
-        return text.matches("[\\w@:/.+-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    /**
+     * Returns a value as one word of a shell command. Every value in a command that we print goes through this method.
+     * Unprintable characters become question marks.
+     *
+     * <p>The word is never in single quotes, because messages put those around the whole command. If the operator pasted
+     * both pairs, they would cancel each other.
+     */
+    public static String forShell(String value) {
+        String text = UntrustedText.printable(value);
+        if (PLAIN_WORD.matcher(text).matches()) {
+            return text;
+        }
+        return SAFE_IN_DOUBLE_QUOTES.matcher(text).matches()
+                ? '"' + text + '"'
+                : SPECIAL.matcher(text).replaceAll("\\\\$0");
     }
 }

@@ -212,7 +212,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
                         hosts(role, body.hosts()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
-                    String arguments = IssuedCredential.label(role) + " --join " + invitation;
+                    String arguments = IssuedCredential.label(role) + " --join " + QuotedText.forShell(invitation);
                     List<String> warnings = List.of();
                     if (role == Role.LOAD_BALANCER) {
                         TlsConfig tls = loaded.get().config().loadBalancer().tls();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.cluster;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.SeedSourceConfig;
 import io.scrimplb.app.platform.process.StartException;
@@ -139,7 +140,7 @@ public final class ClusterSetup {
                 address,
                 config.secured()
                         ? "'scrimp invite' prints the command that adds a machine"
-                        : "a backend joins with: backend --join " + address + " --app NAME=PORT");
+                        : "a backend joins with: backend --join " + QuotedText.forShell(address) + " --app NAME=PORT");
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -59,8 +60,8 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.LB,
-                    "is " + !loadBalancer + ", so this file is for 'scrimp " + other + "' and not for 'scrimp "
-                            + command + "'");
+                    "is " + !loadBalancer + ", so this file is for 'scrimp " + QuotedText.forShell(other) + "' and not for 'scrimp "
+                            + QuotedText.forShell(command) + "'");
         }
         boolean hasCredential = root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN);
         if (!loadBalancer && hasCredential && !root.has(ScrimpSchema.PROVIDER) && !root.has(ScrimpSchema.INVITATION)) {

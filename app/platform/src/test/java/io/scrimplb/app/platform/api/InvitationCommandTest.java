@@ -11,7 +11,7 @@ class InvitationCommandTest {
     void theEmailAddressIsQuotedForTheShell() {
         var ordering = new TlsConfig.Ordering(Optional.of("o'$hea@example.com"), Optional.empty());
 
-        assertThat(CredentialResources.acmeFlag(ordering)).isEqualTo(" --acme 'o'\\''$hea@example.com'");
+        assertThat(CredentialResources.acmeFlag(ordering)).isEqualTo(" --acme o\\'\\$hea@example.com");
     }
 
     @Test

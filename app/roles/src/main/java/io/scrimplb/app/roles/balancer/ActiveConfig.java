@@ -1,5 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
@@ -347,7 +348,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                         after.hasPasswordConflict(application) && !before.hasPasswordConflict(application));
         return Stream.concat(edited, affected)
                 .map(application -> application.name() + " would check two passwords for one request, which locks out"
-                        + " the users of both; keep all users in one list. 'scrimp show " + application.name()
+                        + " the users of both; keep all users in one list. 'scrimp show " + QuotedText.forShell(application.name())
                         + "' shows where a password is set already")
                 .toList();
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.condition;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
@@ -227,7 +228,7 @@ public final class ConditionReports {
         return allDrained || drained.contains(application)
                 ? Optional.of(application
                         + " is drained, and receives no requests on this machine until you run 'scrimp drain "
-                        + application + " --undo'")
+                        + QuotedText.forShell(application) + " --undo'")
                 : Optional.empty();
     }
 

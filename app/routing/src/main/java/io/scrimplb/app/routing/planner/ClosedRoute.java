@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.problem.QuotedText;
 /**
  * A route that answers 503 because of its {@link Guard}, described for the operator.
  *
@@ -13,6 +14,6 @@ public record ClosedRoute(String url, String host, String application, String pr
     /** Says why the route is closed, and what to do. */
     public String description() {
         return url + " is closed, because " + application + " was served there with " + protection
-                + ". Define it again, or run 'scrimp reopen " + url + "'. " + effect;
+                + ". Define it again, or run 'scrimp reopen " + QuotedText.forShell(url) + "'. " + effect;
     }
 }

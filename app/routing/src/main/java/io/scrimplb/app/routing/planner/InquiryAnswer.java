@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
@@ -200,7 +201,7 @@ public record InquiryAnswer(Plan plan, Source requester) {
                 .filter(route -> !present || plan.closedRoutes().containsKey(route))
                 .sorted(Route.ORDER)
                 .map(plan.settings().policy().claims().tls()::url)
-                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen " + url + "'")
+                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen " + QuotedText.forShell(url) + "'")
                 .limit(WireLimits.REPORT_LINES)
                 .toList();
         return new GuardChange(

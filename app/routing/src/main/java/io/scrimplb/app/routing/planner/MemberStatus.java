@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
@@ -83,6 +84,6 @@ public record MemberStatus(
     public static String operatorDrainReminder(String application, String backend) {
         return application
                 + " is drained or disabled on this machine, and receives no requests here until the operator runs"
-                + " 'scrimp drain --backend " + backend + " --undo' on a load balancer";
+                + " 'scrimp drain --backend " + QuotedText.forShell(backend) + " --undo' on a load balancer";
     }
 }

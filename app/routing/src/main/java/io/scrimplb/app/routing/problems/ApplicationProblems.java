@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.problems;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -227,12 +228,12 @@ final class ApplicationProblems {
         boolean overridden =
                 shared.application(name).endpoint(endpoint.address()).state() != AdminState.ENABLED;
         if (!wholeMachine && !overridden && !machine.isEmpty()) {
-            return "with 'scrimp drain " + name + " --undo' on " + machine;
+            return "with 'scrimp drain " + QuotedText.forShell(name) + " --undo' on " + machine;
         }
         if (!drained.onBackend()) {
             return "in the console";
         }
-        return "with 'scrimp drain " + (wholeMachine ? "" : name + " ") + "--undo --backend " + machine
+        return "with 'scrimp drain" + (wholeMachine ? "" : " " + QuotedText.forShell(name)) + " --undo --backend " + QuotedText.forShell(machine)
                 + "' on a load balancer, or in the console";
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.rollout;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -27,11 +28,6 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
 
     /** The status text shown at startup, until this load balancer learns which version its peers serve. */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
-
-    private static final Pattern SHELL_WORD = Pattern.compile("\\w[\\w.+:/@-]*");
-
-    /** Text that means the same to a shell between double quotes. */
-    private static final Pattern QUOTABLE = Pattern.compile("[^\\p{Cntrl}\"'`$!\\\\]+");
 
     public RolloutPlan {
         versions = List.copyOf(versions);
@@ -97,16 +93,11 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
                     application,
                     arg("version", version),
                     arg("description", sentence()),
-                    arg("promote", "scrimp deploy " + application + " --promote" + versionOption()));
+                    arg("promote", "scrimp deploy " + QuotedText.forShell(application) + " --promote" + versionOption()));
         }
 
-        /** A version is any text that a backend has chosen, and the operator pastes the command into a shell. */
         private String versionOption() {
-            String text = version.text();
-            if (SHELL_WORD.matcher(text).matches()) {
-                return " --version " + text;
-            }
-            return QUOTABLE.matcher(text).matches() ? " --version \"" + text + '"' : "";
+            return version.text().isEmpty() ? "" : " --version " + QuotedText.forShell(version.text());
         }
     }
 

@@ -71,7 +71,7 @@ class GuardsTest {
     }
 
     private String followHint() {
-        Matcher hint = Pattern.compile("'scrimp reopen (\\S+)'")
+        Matcher hint = Pattern.compile("'scrimp reopen \"?([^\\s\"]+)\"?'")
                 .matcher(cluster.problems().toString());
         assertThat(hint.find()).as("a hint in %s", cluster.problems()).isTrue();
         return reopen("lb", hint.group(1));

@@ -217,14 +217,14 @@ class RegistryVersionsTest {
     }
 
     @Test
-    void theCommandInAHintOmitsAVersionThatAShellWouldInterpret() throws Exception {
+    void theCommandInAHintEscapesAVersionThatAShellWouldInterpret() throws Exception {
         cluster.backend("a", catalog("2.4.2", null)).registry.spec();
         cluster.backend("b", catalog("$(reboot)", null)).registry.spec();
         decide(RolloutAction.ROLL_BACK, "$(reboot)");
 
         cluster.announce("a");
 
-        assertThat(cluster.problems()).singleElement().asString().contains("'scrimp deploy catalog --promote'");
+        assertThat(cluster.problems()).singleElement().asString().contains("'scrimp deploy catalog --promote --version \\$\\(reboot\\)'");
     }
 
     private void promoteSecond() throws RolloutAction.Refused {

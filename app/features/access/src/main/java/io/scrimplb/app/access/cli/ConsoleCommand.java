@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.cli;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.api.SessionResources;
 import io.scrimplb.app.model.problem.Installation;
@@ -63,7 +64,7 @@ public record ConsoleCommand(CommandContext context) {
         link.sshForward()
                 .ifPresent(ports -> context.err()
                         .println("To open the link on another computer, first start an SSH tunnel there:  ssh -L "
-                                + ports + " " + sshTarget()));
+                                + QuotedText.forShell(ports) + " " + QuotedText.forShell(sshTarget())));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.announce;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.deploy.Deploys;
@@ -224,7 +225,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (invalid != null && !atSocket) {
             throw new RefusedException(invalid.path()
                     + " contains an error; to correct the file, run this on the application's machine: scrimp edit "
-                    + name);
+                    + QuotedText.forShell(name));
         }
         if (invalid != null && invalid.text().isEmpty()) {
             throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
@@ -283,14 +284,14 @@ public final class ApplicationChanges implements MembershipEvents {
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
         if (file.endpoints(name).isEmpty()) {
             throw new RefusedException(
-                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + name);
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + QuotedText.forShell(name));
         }
         return file;
     }
 
     private static RefusedException uneditable(String name, UneditableException cause) {
         return new RefusedException("the application's file cannot be changed automatically, because "
-                + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
+                + cause.getMessage() + "; make the change yourself with: scrimp edit " + QuotedText.forShell(name));
     }
 
     private static Change checked(Change change) {

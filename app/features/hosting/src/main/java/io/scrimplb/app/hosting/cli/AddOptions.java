@@ -115,7 +115,7 @@ final class AddOptions {
         for (String key : unset.get()) {
             if (!keys.unset(key)) {
                 throw usage(flag.name() + " has no key " + QuotedText.quote(key)
-                        + "; to see its keys and filters, run: scrimp edit " + flag.name());
+                        + "; to see its keys and filters, run: scrimp edit " + QuotedText.forShell(flag.name()));
             }
         }
         if (spa.getAsBoolean() || php.getAsBoolean()) {

@@ -125,7 +125,7 @@ public record ApplicationCommands(CommandContext context) {
         int status = file.status();
         if (access == null && status == CONFLICT) {
             throw new CommandFailure(name + " was not changed: " + file.text()
-                    + ". Or run this on a load balancer that serves it: scrimp add " + name + options.accessOptions());
+                    + ". Or run this on a load balancer that serves it: scrimp add " + QuotedText.forShell(name) + options.accessOptions());
         }
         if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
             return false;
@@ -156,7 +156,7 @@ public record ApplicationCommands(CommandContext context) {
                 .filter(key -> access.defined().has(key) && patch.has(key))
                 .map(key -> key + " in the labels or the file of " + name
                         + (replaced.contains(key)
-                                ? " no longer applies; --unset " + key + " returns to it"
+                                ? " no longer applies; --unset " + QuotedText.forShell(key) + " returns to it"
                                 : " applies again"))
                 .toList());
         return true;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.cli;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -117,7 +118,7 @@ final class OperatorDrain {
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
             throw new CommandFailure("all backends of " + host
                     + " are drained together, so one cannot be put back into service alone; use --undo"
-                    + " with --backend " + host);
+                    + " with --backend " + QuotedText.forShell(host));
         }
         JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
         out.println((undo ? "in service again: " : "draining: ") + what() + " ("

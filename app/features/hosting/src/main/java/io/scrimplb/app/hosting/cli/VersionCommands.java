@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.cli;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.api.DeployResources;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -81,7 +82,7 @@ record VersionCommands(CommandContext context) {
                 return heldBack.get(0);
             }
             throw new CommandFailure("only one version of " + name
-                    + " is running; start another one and run 'scrimp deploy " + name + " --to PORT'");
+                    + " is running; start another one and run 'scrimp deploy " + QuotedText.forShell(name) + " --to PORT'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.deploy;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.hosting.deploy.SwitchDeploy.Kind;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
@@ -224,7 +225,7 @@ public final class Deploys implements Feature, MembershipEvents {
                     + (host.containers(name).isPresent()
                             ? " is served by containers"
                             : " is stopped and started through its systemd unit")
-                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + name
+                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + QuotedText.forShell(name)
                     + (host.containers(name).isPresent() ? "" : " -- COMMAND"));
         }
         DeployRecord record = records.of(defined);
@@ -234,8 +235,8 @@ public final class Deploys implements Feature, MembershipEvents {
         if (canary.filter(other -> !other.target().equals(target)).isPresent()) {
             throw DeployRefused.because(
                     name + " has a canary at " + Release.label(canary.get().endpoints(defined))
-                            + "; end the canary first with scrimp deploy --promote " + name
-                            + " or scrimp deploy --rollback " + name);
+                            + "; end the canary first with scrimp deploy --promote " + QuotedText.forShell(name)
+                            + " or scrimp deploy --rollback " + QuotedText.forShell(name));
         }
         if (request.canary().isPresent()
                 && record.current().endpoints(defined).stream()

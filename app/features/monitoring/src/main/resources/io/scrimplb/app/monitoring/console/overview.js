@@ -140,7 +140,7 @@ function Message({ of: { message, hint } }) {
   /** @param {string} text */
   const withCode = text =>
     localTimes(text)
-      .split(/'((?:sudo )?scrimp [^']+)'/)
+      .split(/'((?:sudo )?scrimp (?:\\.|[^'\\])+)'/)
       .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }

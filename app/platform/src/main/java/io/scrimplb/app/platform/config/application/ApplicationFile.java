@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.application;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -152,7 +153,7 @@ public final class ApplicationFile {
         if (entries.size() > 1 && !flag.target().isEmpty()) {
             throw new IllegalArgumentException(
                     path() + " has several entries for this application; change their targets with: scrimp edit "
-                            + flag.name());
+                            + QuotedText.forShell(flag.name()));
         }
         for (Map.Entry<String, JsonNode> setting : settings.properties()) {
             String key = setting.getKey();
@@ -163,7 +164,7 @@ public final class ApplicationFile {
                     > 1) {
                 throw new IllegalArgumentException(
                         path() + " has several entries for this application, with different values for " + key
-                                + "; change the entries with: scrimp edit " + flag.name());
+                                + "; change the entries with: scrimp edit " + QuotedText.forShell(flag.name()));
             }
         }
         for (JsonPointer entry : entries) {

@@ -237,7 +237,7 @@ public final class CredentialDirectory {
                                 && !listing.isCalled(name))) {
             throw new RefusedException(
                     name + " joined with a token that other members also use, and could use that token to rejoin; run"
-                            + " 'scrimp revoke " + id.substring(0, SHORT_ID)
+                            + " 'scrimp revoke " + QuotedText.forShell(id.substring(0, SHORT_ID))
                             + "' to revoke the token and all members that use it");
         }
         return id;

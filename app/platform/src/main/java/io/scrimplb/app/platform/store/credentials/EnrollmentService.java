@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store.credentials;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.cluster.Enrollment;
 import io.scrimplb.app.platform.cluster.Enrollment.Answer;
 import io.scrimplb.app.platform.cluster.Enrollment.RefusedException;
@@ -90,7 +91,7 @@ final class EnrollmentService {
             throw new RefusedException(noun(shown) + " was revoked; " + invite(shown.role()));
         }
         if (!shown.role().equals(IssuedCredential.label(request.role()))) {
-            throw new RefusedException(noun(shown) + " is for 'scrimp " + shown.role() + "'; "
+            throw new RefusedException(noun(shown) + " is for 'scrimp " + QuotedText.forShell(shown.role()) + "'; "
                     + invite(IssuedCredential.label(request.role())));
         }
         IssuedCredential machine = switch (shown.kind()) {
