@@ -58,7 +58,11 @@ final class CommandedBalancer implements AutoCloseable {
         start();
     }
 
-    int originPort() {
+    int port() {
+return port;
+}
+
+int originPort() {
         return origin.getAddress().getPort();
     }
 

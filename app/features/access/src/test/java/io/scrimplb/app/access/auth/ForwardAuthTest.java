@@ -422,7 +422,9 @@ final class ForwardAuthTest {
         assertThat(site.get("other.example.com/").status()).isEqualTo(200);
         assertThat(site.get("auth.example.com/").status()).isEqualTo(503);
 
-        site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
+        assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
+
+site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
                 .isEqualTo(503);
         assertThat(site.problems()).anyMatch(line -> line.contains("belongs to the login sso"));
@@ -432,7 +434,18 @@ final class ForwardAuthTest {
     }
 
     @Test
-    void aLimitedBackendGetsNoPathWithinThatOfTheLogin() throws Exception {
+void theHostOfALoginOpensAsTheHintSays() throws Exception {
+site.configure(logins("'url': 'http://auth.example.com/verify'")).limited("wide", "*.example.com/", "");
+assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
+
+site.operator("provider", "auth.example.com/", "");
+
+assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
+assertThat(site.problems()).isEmpty();
+}
+
+@Test
+void aLimitedBackendGetsNoPathWithinThatOfTheLogin() throws Exception {
         site.configure(logins("'url': 'http://localhost/verify', 'application': 'oauth2-proxy'"))
                 .announce(Claims.UNLIMITED, "oauth2-proxy", "shop.example.com/oauth2", "", AuthSite.port(login))
                 .limited("shop", "shop.example.com/", "")
