@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.explain;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.proxy.exchange.RequestPreview;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.http.LocalReply;
@@ -83,7 +82,7 @@ public final class Explainer {
     }
 
     private static void adviseUnban(InetAddress client, ExplanationBuilder steps) {
-        steps.advise(List.of("'scrimp ban --list " + QuotedText.forShell(ClientAddresses.text(client))
+        steps.advise(List.of("'scrimp ban --list " + ClientAddresses.text(client)
                 + "' shows the ban, and 'scrimp ban --undo' lifts it."));
     }
 
