@@ -89,7 +89,12 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is limited to certain domains or ports, and so cannot use {claim}, which belongs to the"
                     + " login {login}.",
             "Run the login service on a machine whose invitation has no limits.")),
-    HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
+    LOGIN_HOST_CLOSED(warning(
+"login",
+"A host of the login {name} is closed",
+"{host} answers 503 instead of reaching {other}, because a machine with a limited invitation must not" + " receive the requests of a login.",
+"Add {host} to the domains of an application on a machine whose invitation has no limits, or give" + " {other} domains that do not cover it.")),
+HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
             "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
                     + " that this would affect, so the HSTS header is sent without includeSubDomains.",
             "Remove include-subdomains.")),

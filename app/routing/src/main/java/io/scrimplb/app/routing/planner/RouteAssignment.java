@@ -277,13 +277,20 @@ final class RouteAssignment {
                 if (route.host().startsWith("*") && application.isLimited()) {
                     login.hosts().stream()
                             .filter(host -> Claims.covers(route.host(), host))
-                            .forEach(host -> close(new Route(route.kind(), route.port(), host, "/"), login.name()));
+                            .forEach(host -> closeLoginHost(new Route(route.kind(), route.port(), host, "/"), login, application));
                 }
             });
         }
     }
 
-    private void close(Route route, String name) {
+    private void closeLoginHost(Route route, LoginConfig login, MergedApplication limited) {
+close(route, login.name());
+if (closed.containsKey(route)) {
+findings.add(RegistryProblem.LOGIN_HOST_CLOSED.about(login.name(), arg("host", route.host()), arg("other", limited.name())));
+}
+}
+
+private void close(Route route, String name) {
         if (!route.kind().takesWholePort()
                 && reservation(route).isEmpty()
                 && rival(route).isEmpty()) {
