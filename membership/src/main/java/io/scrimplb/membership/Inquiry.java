@@ -4,7 +4,7 @@ package io.scrimplb.membership;
  * A member's query to a load balancer about one of the member's applications. The response is a {@link Placement}.
  *
  * @param number an identifier that is echoed in the response
- * @param subject the application's name. For the questions about closed routes, it is a host or a URL
+ * @param subject the application's name. For the questions about closed routes, it is a host, a pattern or a URL
  * @param definition the member's definition, which the cluster does not interpret. It is empty except for
  *     {@link Question#ADDING} and {@link Question#SERVING}
  */
@@ -30,4 +30,9 @@ public record Inquiry(long number, Question question, String subject, String def
             throw new IllegalArgumentException("the definition is too large");
         }
     }
+
+/** Returns whether a subject is a pattern of hosts. The URL of a wildcard route, which has a slash, is not. */
+public static boolean isPattern(String subject) {
+return subject.startsWith("*") && !subject.contains("/");
+}
 }

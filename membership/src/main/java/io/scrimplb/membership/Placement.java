@@ -6,7 +6,7 @@ import java.util.List;
  * A load balancer's answer to {@link Membership#inquire}.
  *
  * @param number the number of the inquiry
- * @param urls the application's URLs; empty unless the application is being served
+ * @param urls the application's URLs if it is being served, or the closed routes that a pattern skips
  * @param notes one-line notes for the user, including any reasons for a rejection
  * @param localHttps whether a local name, such as {@code nas.lan}, is served over HTTPS
  */

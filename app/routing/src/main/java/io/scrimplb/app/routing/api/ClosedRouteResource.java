@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.api;
 
+import java.util.stream.Stream;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -30,8 +31,10 @@ public record ClosedRouteResource(Supplier<List<ClosedRoute>> routes) implements
 
     @Override
     public List<Problem> examine() {
-        return routes.get().stream()
-                .map(route -> RoutingProblem.ROUTE_CLOSED.about(route.url(), arg("description", route.description())))
-                .toList();
+List<ClosedRoute> all = routes.get();
+Stream<Problem> wanted = all.stream().filter(ClosedRoute::holdsBack)
+.map(route -> RoutingProblem.ROUTE_CLOSED.about(route.url(), arg("description", route.description())));
+Stream<Problem> unused = ClosedRoute.summarizeUnused(all).stream().map(line -> RoutingProblem.ROUTE_CLOSED.of(arg("description", line)));
+return Stream.concat(wanted, unused).toList();
     }
 }

@@ -1,5 +1,11 @@
 package io.scrimplb.app.routing.planner;
 
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.Comparator;
+import java.util.Locale;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
@@ -28,6 +34,12 @@ import java.util.stream.Stream;
 
 /** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
 public record InquiryAnswer(Plan plan, Source requester) {
+
+/** Maximum number of routes that are listed for a pattern. That many URLs of 80 characters fit into one answer. */
+private static final int MAX_LISTED = 100;
+
+private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPORT_CHARS - 1) + "}(?= |$)|\\S+");
+
 
     /**
      * Returns why an application cannot be added, or an empty list.
@@ -175,8 +187,13 @@ public record InquiryAnswer(Plan plan, Source requester) {
      * The answer to a command that changes guards.
      *
      * @param refused whether the asker may not do this, in which case the notes say why
+     * @param skipped the routes that match a pattern but stay closed, written alike on all load balancers
      */
-    public record GuardChange(List<Guard> guards, List<String> notes, boolean refused) {}
+public record GuardChange(List<Guard> guards, List<String> notes, boolean refused, List<String> skipped) {
+public GuardChange(List<Guard> guards, List<String> notes, boolean refused) {
+this(guards, notes, refused, List.of());
+}
+}
 
     /**
      * Drops the definitions of an application whose sources are absent. Its guards stay, and the notes say so. A limited
@@ -209,13 +226,16 @@ public record InquiryAnswer(Plan plan, Source requester) {
     }
 
     /**
-     * Ends the guards of the closed routes of a host or a URL. The notes say what becomes public.
+     * Ends the guards of the closed routes of a host, a pattern or a URL. The notes say what becomes public.
      *
      * @param backend whether the asker is a backend, which may end only the guards that its own definitions have set
      */
     public GuardChange reopening(String hostOrUrl, boolean backend, Collection<Guard> storedGuards, Instant now) {
         var guards = new Guards(storedGuards, plan.settings().policy());
-        Set<Route> named = new HashSet<>();
+        if (Inquiry.isPattern(hostOrUrl)) {
+return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
+}
+Set<Route> named = new HashSet<>();
         Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
                 .filter(route -> requester.allows(route) && isNamed(route, hostOrUrl))
                 .forEach(route -> named.addAll(guards.affectedRoutes(route)));
@@ -228,10 +248,10 @@ public record InquiryAnswer(Plan plan, Source requester) {
                     return new GuardChange(List.of(), List.of(history + "Run this command on a load balancer."), true);
                 }
                 guards.reopen(entry.getKey());
-                notes.add(history + closed.effect());
+                notes.addAll(lines(history + closed.effect()));
             }
         }
-        if (notes.size() > WireLimits.REPORT_LINES) {
+        if (notes.size() > WireLimits.REPORT_LINES && !hostOrUrl.contains("/")) {
             String advice = "that host has too many closed routes to show; reopen them by their URLs";
             return new GuardChange(List.of(), List.of(advice), true);
         }
@@ -239,7 +259,41 @@ public record InquiryAnswer(Plan plan, Source requester) {
                 guards.changes(now).stream().filter(Guard::removed).toList(), notes, false);
     }
 
-    private boolean isNamed(Route route, String hostOrUrl) {
+    /** Ends the guards that match a pattern and hold nobody back, so that nothing is served as a result. */
+private GuardChange reopeningUnused(String pattern, boolean backend, Guards guards, Instant now) {
+List<String> reopened = new ArrayList<>();
+List<String> skipped = new ArrayList<>();
+plan.closedRoutes().forEach((route, closed) -> {
+boolean permitted = requester.allows(route) && (!backend || guards.isSetOnlyBy(route, requester));
+if (!permitted || !Claims.covers(pattern, route.host())) {
+return;
+}
+if (closed.holdsBack()) {
+boolean onDefaultPort = route.kind() == Route.Kind.HTTP && route.port() == plan.settings().policy().claims().defaultListenPort();
+skipped.add(onDefaultPort ? route.host() + route.path() : closed.url());
+} else {
+guards.reopen(route);
+reopened.add(closed.url());
+}
+});
+List<String> notes = new ArrayList<>();
+if (!reopened.isEmpty()) {
+notes.add("Once reopened, any application may take these routes (" + reopened.size() + "), even without protection:");
+notes.addAll(reopened.size() < WireLimits.REPORT_LINES ? reopened : lines(Problem.listed(reopened, MAX_LISTED)));
+}
+if (reopened.size() > MAX_LISTED) {
+notes.add("'scrimp status --json' on a load balancer lists all closed routes.");
+}
+skipped.sort(Comparator.naturalOrder());
+return new GuardChange(guards.changes(now).stream().filter(Guard::removed).toList(), notes, false, skipped);
+}
+
+/** Breaks a text between words, because the cluster cuts off a long line. */
+private static List<String> lines(String text) {
+return LINE.matcher(text).results().map(MatchResult::group).toList();
+}
+
+private boolean isNamed(Route route, String hostOrUrl) {
         String withScheme = hostOrUrl.contains("://") ? hostOrUrl : "http://" + hostOrUrl;
         return hostOrUrl.contains("/")
                 ? hasUrl(route, withScheme)

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
@@ -10,13 +13,16 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Describes access filters in the operator's words, without user names or secrets. Stateless. */
+/** Describes access filters in the operator's words, without secrets. Stateless. */
 final class ProtectionText {
 
     /** Maximum length of a summary, because each guard stores one for each of its sources. */
     private static final int MAX_CHARS = 120;
 
-    private ProtectionText() {}
+    /** Maximum number of users, and of networks, that are named for one filter. The others are counted. */
+private static final int MAX_ADMITTED = 200;
+
+private ProtectionText() {}
 
     /** Returns a summary of the access filters in a list, such as "an allow list (10.0.0.0/8) for /admin". */
     static String summary(List<FilterSpec> filters) {
@@ -35,7 +41,26 @@ final class ProtectionText {
         return filter instanceof AccessSpec access ? access.summary() : "a fixed refusal";
     }
 
-    private static String condition(FilterSpec filter) {
+    /** Returns a sentence for each filter that names whom it admits. Each sentence begins with a space. */
+static String admitted(List<FilterSpec> filters) {
+StringBuilder text = new StringBuilder();
+for (FilterSpec filter : filters) {
+if (filter.unconditional() instanceof AllowSpec allow) {
+text.append(admitted("Networks", allow.networks(), filter));
+} else if (filter.unconditional() instanceof AuthSpec auth) {
+text.append(admitted("Users", auth.users().keySet().stream().sorted().toList(), filter))
+.append(admitted("Users", auth.emails(), filter))
+.append(admitted("Groups", auth.groups(), filter));
+}
+}
+return UntrustedText.printable(text.toString());
+}
+
+private static String admitted(String kind, List<String> names, FilterSpec filter) {
+return names.isEmpty() ? "" : " " + kind + " admitted" + condition(filter) + ": " + Problem.listed(names, MAX_ADMITTED) + ".";
+}
+
+private static String condition(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return "";
         }

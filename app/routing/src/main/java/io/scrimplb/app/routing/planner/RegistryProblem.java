@@ -175,7 +175,7 @@ HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
             "Give it the same protection. Or stop the protected definition, and then run 'scrimp reopen {url}'.")),
     TOO_MANY_GUARDS(notRouted(
             "The definition is refused, because the load balancer already guards {limit} protected routes.",
-            "Run 'scrimp reopen' for the closed routes that 'scrimp status' lists.")),
+            "Run 'scrimp reopen \"*\"' to forget the closed routes that no application wants. 'scrimp status' lists the others.")),
     CLOSED_APPLICATION_GONE(closed(
             "it was served with {protection}",
             "Define the application again, or run 'scrimp reopen {url}' to open the route.")),

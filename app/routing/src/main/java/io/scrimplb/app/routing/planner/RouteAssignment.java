@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import java.util.HashSet;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
@@ -48,7 +49,10 @@ final class RouteAssignment {
     /** The routes that a guard keeps from an application, each with the definition of that application. */
     private final Map<Route, Candidate> heldBack = new HashMap<>();
 
-    /** The served applications that rewrite paths, by host and name. */
+    /** The routes that are closed because their definitions are refused. */
+private final Set<Route> invalid = new HashSet<>();
+
+/** The served applications that rewrite paths, by host and name. */
     private final Map<String, Map<String, MergedApplication>> rewriting = new HashMap<>();
 
     // The first route of a port, or of a host on a port, decides its protocol.
@@ -227,7 +231,7 @@ final class RouteAssignment {
                     .forEach(route ->
                             close(route, refusal.definition().application().name()));
         }
-        Set<Route> invalid = Set.copyOf(closed.keySet());
+        invalid.addAll(closed.keySet());
 
         Map<Route, String> guarded = guards.routes();
         guarded.keySet().removeAll(served.keySet());
@@ -354,7 +358,8 @@ private void close(Route route, String name) {
         // A stopped container that holds nobody back is an outage, and not a closed route.
         idle.removeIf(route -> served.containsKey(route) && !claimants.containsKey(route));
         SortedMap<Route, ClosedRoute> described = new TreeMap<>(Route.ORDER);
-        for (Route route : idle) {
+        List<Route> wildcards = served.keySet().stream().filter(route -> route.host().startsWith("*")).sorted(Route.ORDER).toList();
+for (Route route : idle) {
             Guards.Requirement required = guards.requirement(route);
             Optional<Candidate> next = Optional.ofNullable(claimants.get(route))
                     .or(() -> fallback(route).map(MergedApplication::first));
@@ -362,20 +367,28 @@ private void close(Route route, String name) {
                             && covering.name().equals(required.application())
                             && !closed.containsKey(route))
                     .isEmpty()) {
-                described.put(
+                Optional<Candidate> waiting = next.or(() -> wildcards.stream().filter(wildcard -> hides(route, wildcard)).findFirst().map(served::get).map(MergedApplication::first));
+boolean holdsBack = waiting.isPresent() || invalid.contains(route) || (sharesServer(route) && rewritingBeside(route).findAny().isPresent());
+described.put(
                         route,
                         new ClosedRoute(
                                 tls.url(route),
                                 route.host(),
                                 required.application(),
                                 required.protection(),
-                                effect(route, next)));
+                                effect(route, waiting), holdsBack));
             }
         }
         return described;
     }
 
-    private String effect(Route route, Optional<Candidate> next) {
+    /** Returns whether a closed route, such as {@code a.example.com/}, takes requests from {@code *.example.com/api}. */
+private static boolean hides(Route closed, Route wildcard) {
+return closed.kind() == wildcard.kind() && closed.port() == wildcard.port() && !closed.host().equals(wildcard.host())
+&& Claims.covers(wildcard.host(), closed.host()) && prefixes(wildcard.path()).contains(closed.path());
+}
+
+private String effect(Route route, Optional<Candidate> next) {
         String direct = next.map(candidate -> candidate.isProtected()
                         ? "it leads to " + candidate.name() + ", which has "
                                 + ProtectionText.of(candidate.protections())
@@ -386,7 +399,7 @@ private void close(Route route, String name) {
                 .distinct()
                 .sorted()
                 .toList();
-        return "Once reopened, " + direct + "."
+        return "Once reopened, " + direct + "." + next.map(candidate -> ProtectionText.admitted(candidate.settings().filters())).orElse("")
                 + (sharesServer(route) && !rewriters.isEmpty()
                         ? " Its paths are then also served through " + Findings.listed(rewriters) + "."
                         : "");

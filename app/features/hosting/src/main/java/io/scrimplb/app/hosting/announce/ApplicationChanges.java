@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.announce;
 
+import java.util.Collections;
 import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
@@ -577,21 +578,44 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Reopens the closed routes of a host or a URL.
+     * Reopens the closed routes of a host, a pattern or a URL.
      *
      * @param dryRun whether only to tell what would happen
-     * @return one line for each route, which says what becomes public
+     * @return lines of text that say what becomes public
      */
     public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
-        return askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
-                .notes();
-    }
+        Optional<String> skipped = Inquiry.isPattern(hostOrUrl) ? describeSkipped(hostOrUrl) : Optional.empty();
+List<String> notes = askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl).notes();
+if (notes.isEmpty() && skipped.isPresent()) {
+throw new RefusedException("nothing was reopened. " + skipped.get());
+}
+return Stream.concat(notes.stream(), skipped.stream()).toList();
+}
+
+/**
+     * Names the routes that a pattern skips, if there are any.
+     *
+     * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
+     */
+private Optional<String> describeSkipped(String pattern) throws RefusedException {
+List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream().map(Placement::urls).distinct().toList();
+String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+if (lists.size() > 1) {
+throw new RefusedException("nothing was reopened, because the load balancers differ in which of these routes"
++ " an application would then serve: " + routes + ". Reopen them by their URLs, or use a narrower pattern");
+}
+return routes.isEmpty() ? Optional.empty() : Optional.of("Skipped, because an application would then serve them: " + routes + ". Reopen these by their URLs.");
+}
 
     /**
      * Asks every load balancer. One that heard of a change only from a peer might still have the definition,
      * and would guard its routes again.
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
+return Collections.max(askEach(question, subject), Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED).thenComparing(answer -> answer.notes().size()));
+}
+
+private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
         TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -612,10 +636,10 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             received.putAll(collect(awaited, ASK_AGAIN.after(round)));
         }
-        return received.values().stream()
-                .max(Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
-                        .thenComparing(answer -> answer.notes().size()))
-                .orElseThrow(() -> new RefusedException(NO_ANSWER));
+        if (received.isEmpty()) {
+throw new RefusedException(NO_ANSWER);
+}
+return List.copyOf(received.values());
     }
 
     /** Returns the first answer to each of the numbered inquiries that is answered in time. */

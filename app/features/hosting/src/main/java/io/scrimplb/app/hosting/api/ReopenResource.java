@@ -21,10 +21,10 @@ public record ReopenResource(ApplicationChanges changes) implements Resource.Han
     /** Maximum length of a host or URL. */
     private static final int MAX_CHARS = 2_048;
 
-    /** @param route a host, for all its closed routes, or the URL of one route */
+    /** @param route a host, for all its closed routes, the URL of one route, or a pattern such as {@code *.example.com} */
     public record Request(String route) {}
 
-    /** @param effects one line for each route, which says what becomes public */
+    /** @param effects lines of text that say what becomes public */
     public record Reopened(List<String> effects) {}
 
     Resource resource() {

@@ -85,8 +85,8 @@ public record StatusCommand(CommandContext context) {
             print(fleet, applications, sentence);
             printSection(
                     "CLOSED ROUTES",
-                    closed.stream().map(ClosedRoute::description).toList(),
-                    MAX_ROWS);
+                    closed.stream().filter(ClosedRoute::holdsBack).map(ClosedRoute::description).toList(), MAX_ROWS);
+ClosedRoute.summarizeUnused(closed).ifPresent(line -> context.out().printf("%n%s%n", line));
             bans.ifPresent(this::printBans);
 
         } else {

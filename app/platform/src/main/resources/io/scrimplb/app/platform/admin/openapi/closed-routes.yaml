@@ -17,10 +17,11 @@ components:
   schemas:
     ClosedRoute:
       type: object
-      required: [url, host, application, protection, effect]
+      required: [url, host, application, protection, effect, holds-back]
       properties:
         url: {type: string}
         host: {type: string}
         application: {type: string, description: The name under which the route was served}
         protection: {type: string, description: "The protection that it had, and where that was defined"}
         effect: {type: string, description: What would happen if it were reopened}
+        holds-back: {type: boolean, description: Whether a definition would then get some of its requests}

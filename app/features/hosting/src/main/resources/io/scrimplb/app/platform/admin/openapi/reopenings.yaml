@@ -12,7 +12,7 @@ paths:
               type: object
               required: [route]
               properties:
-                route: {type: string, description: "A host, for all its closed routes, or the URL of one route"}
+                route: {type: string, description: "A host, for all its closed routes, the URL of one route, or `*.example.com` for the routes that hold nobody back"}
       responses:
         "200":
           description: The routes
@@ -22,5 +22,5 @@ paths:
                 type: object
                 required: [effects]
                 properties:
-                  effects: {type: array, items: {type: string}, description: "One line for each route, which says what becomes public"}
+                  effects: {type: array, items: {type: string}, description: "Lines of text that say what becomes public"}
         default: {$ref: "#/components/responses/Error"}
