@@ -316,8 +316,9 @@ public final class SharedConfigReader {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
         List<String> replaced = values.find(FilterSchema.REPLACE).orElse(List.of());
+Map<String, String> hashes = values.find(FilterSchema.REPLACED_HASHES).orElse(Map.of());
         if (!faulty) {
-            return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, true);
+            return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, hashes, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
         valid.entrySet().removeIf(entry -> !isValid(new Mapping(written.origin(), Map.ofEntries(entry))));
@@ -325,7 +326,7 @@ public final class SharedConfigReader {
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);
         return new SettingsDocument(
-                SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, complete);
+                SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, hashes, complete);
     }
 
     private static boolean isValid(Mapping settings) {

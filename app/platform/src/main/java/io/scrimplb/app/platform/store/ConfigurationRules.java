@@ -35,4 +35,9 @@ public interface ConfigurationRules {
     default boolean awaitInForce() {
         return true;
     }
+
+/** Returns the JSON to save for an edited document, including any fields that the load balancer maintains. */
+default String completed(DocumentKey key, String content) {
+return content;
+}
 }

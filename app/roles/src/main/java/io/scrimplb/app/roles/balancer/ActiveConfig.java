@@ -1,5 +1,13 @@
 package io.scrimplb.app.roles.balancer;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.io.Json;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
@@ -353,7 +361,30 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .toList();
     }
 
-    /** Returns rules that validate documents in the same way as a running load balancer. */
+    /** Records in an override what it replaces; see {@link EverydayAccess#replacedHashes}. */
+@Override
+public String completed(DocumentKey key, String content) {
+if (!key.kind().equals(DocumentSchema.APPLICATIONS)) {
+return content;
+}
+var definition = control.status().registry().definitions().get(key.name());
+var edited = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+synchronized (candidateLock) {
+edited.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
+}
+Map<String, String> hashes = EverydayAccess.replacedHashes(
+definition == null ? SettingsLayer.NONE : definition.application().options().settings(),
+shared().application(key.name()).settings(),
+edited.result().config().application(key.name()).settings());
+ObjectNode document = DocumentContent.read(content);
+document.remove(FilterSchema.REPLACED_HASHES.name());
+if (!hashes.isEmpty()) {
+document.set(FilterSchema.REPLACED_HASHES.name(), Json.tree(hashes));
+}
+return document.toString();
+}
+
+/** Returns rules that validate documents in the same way as a running load balancer. */
     public static ConfigurationRules rules() {
         return candidate -> problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
     }

@@ -156,8 +156,8 @@ HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
     ACCESS_OVERRIDDEN(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
-            "Its labels or its file set {key}, but the value from the console or 'scrimp add' is in force.",
-            "Remove it there, or run 'scrimp add {name} --unset {key}' to return to it.")),
+            "Its labels or its file set {key}, but another value from the console or 'scrimp add' is in force." + " Users and networks that you add to or remove from the labels or the file are not affected.",
+            "Make the same change in the console, or run 'scrimp add {name} --unset {key}' to return to the labels or" + " the file. To keep the value that is in force, delete {key} from them.")),
     RESOURCES_UNKNOWN(warning(
             Subject.APPLICATION,
             "{name} is not balanced by drf",

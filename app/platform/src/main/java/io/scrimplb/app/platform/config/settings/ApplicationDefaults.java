@@ -114,9 +114,8 @@ public final class ApplicationDefaults {
 
     /** See {@link EverydayAccess#ignoredKeys}. */
     public List<String> ignoredAccessKeys(Application application) {
-        return override(application.name()).replaced().isEmpty()
-                ? List.of()
-                : everydayAccess(application).ignoredKeys();
+        SettingsDocument override = override(application);
+return override.replaced().isEmpty() ? List.of() : EverydayAccess.ignoredKeys(override.withoutRemoved(application.options().settings()), override);
     }
 
     /** Returns whether an override tries to replace an application's last protection by nothing. */

@@ -275,7 +275,11 @@ public final class FilterSchema {
                                     EverydayAccess.KEYS.stream().collect(Collectors.toMap(key -> key, key -> key))))),
             "Keys of the application's definition that this document replaces instead of adding to them.");
 
-    private FilterSchema() {}
+    public static final Key<Map<String, String>> REPLACED_HASHES = Key.of(
+"replaced-hashes", new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
+"Written by the load balancer, so that it notices when the definition changes a replaced key.");
+
+private FilterSchema() {}
 
     /** Returns the filters defined by one entry of {@link #FILTERS}. */
     public static List<FilterSpec> filters(Values entry) {

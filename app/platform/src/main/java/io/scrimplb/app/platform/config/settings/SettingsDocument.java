@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.settings;
 
+import java.util.Map;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ProblemList;
 import java.util.ArrayList;
@@ -14,12 +15,13 @@ import java.util.stream.Stream;
  * @param layer the settings, which conform to {@link SettingsSchema#DEFAULTS}
  * @param removedFilters the names of the inherited filters to remove
  * @param replaced the inherited {@link EverydayAccess#KEYS} that give way to those of this document, if it has any
+ * @param replacedHashes for each replaced key, the hash of the inherited filters at the time of replacement, if known
  * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
  *     so the affected applications must not be served
  */
 public record SettingsDocument(
-        SettingsLayer layer, List<String> removedFilters, List<String> replaced, boolean complete) {
-    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), List.of(), true);
+        SettingsLayer layer, List<String> removedFilters, List<String> replaced, Map<String, String> replacedHashes, boolean complete) {
+    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), List.of(), Map.of(), true);
 
     /**
      * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code
@@ -94,7 +96,7 @@ public record SettingsDocument(
                                 definition.withFilters(filter -> !isReplaced(filter)).entries().stream())
                         .flatMap(List::stream)
                         .anyMatch(filter -> !EverydayAccess.keyOf(filter).isEmpty());
-        return leavesProtection ? this : new SettingsDocument(layer, removedFilters, List.of(), complete);
+        return leavesProtection ? this : new SettingsDocument(layer, removedFilters, List.of(), Map.of(), complete);
     }
 
     /** Returns {@code lower} without the filters that this document removes. */
