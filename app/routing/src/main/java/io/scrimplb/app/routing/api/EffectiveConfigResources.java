@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.api;
 
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -99,7 +100,7 @@ public record EffectiveConfigResources(
 
     public List<Resource> resources() {
         return List.of(
-                new Resource("GET", PATH, Access.READ, request -> loadBalancer()),
+                new Resource("GET", PATH, Access.READ, this::loadBalancer),
                 new Resource("GET", PATH + "/{application}", Access.READ, this::application),
                 new Resource("GET", PATH + "/{application}/access", Access.OPERATE, this::access),
                 new Resource("GET", DEFINITIONS, Access.READ, this::definitions));
@@ -149,8 +150,8 @@ public record EffectiveConfigResources(
                 : new Place(Place.Kind.LOCAL, origin.toString());
     }
 
-    private Reply loadBalancer() throws IOException {
-        return json(loaded.get().valuesWith(shared.get()));
+    private Reply loadBalancer(AdminRequest request) throws IOException {
+        return json(request, loaded.get().valuesWith(shared.get()));
     }
 
     private Reply application(AdminRequest request) throws IOException {
@@ -180,7 +181,7 @@ public record EffectiveConfigResources(
         for (EndpointStatus endpoint : application.get().endpoints()) {
             addEndpoint(name, endpoint, decided, now.members(), values);
         }
-        return json(values);
+        return json(request, values);
     }
 
     private Reply access(AdminRequest request) {
@@ -256,8 +257,9 @@ public record EffectiveConfigResources(
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
     }
 
-    private static Reply json(List<EffectiveValue> values) throws IOException {
-        var settings = new Settings(values.stream().map(Setting::of).toList());
+    private static Reply json(AdminRequest request, List<EffectiveValue> values) throws IOException {
+        boolean operator = request.caller().access() == Access.OPERATE;
+var settings = new Settings(values.stream().map(value -> operator ? value : EverydaySchema.forViewer(value)).map(Setting::of).toList());
         return Reply.json(200, Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(settings));
     }
 }

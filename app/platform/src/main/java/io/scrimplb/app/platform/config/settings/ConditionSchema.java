@@ -53,7 +53,7 @@ public final class ConditionSchema {
             return text;
         }
         throw new BadValueException(
-                "must be an exact value, or have * at one or both ends as in *bot*, not " + QuotedText.quote(text));
+                "must be an exact value, or have * at one or both ends as in *bot*");
     });
 
     private static final Key<List<String>> DOMAINS =

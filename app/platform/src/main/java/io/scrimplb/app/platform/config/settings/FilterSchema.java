@@ -61,7 +61,8 @@ public final class FilterSchema {
         }
     });
 
-    static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
+    /** Error messages never quote the value, because it may be a secret, and viewers can read them. */
+static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
         if (HEADER_VALUE.matcher(text).matches()) {
             try {
                 ValueTemplate.parse(text);
@@ -71,8 +72,7 @@ public final class FilterSchema {
             return text;
         }
         throw new BadValueException(
-                "must be 1 to 4096 printable ASCII characters without leading or trailing spaces, not "
-                        + QuotedText.quote(text));
+                "must be 1 to 4096 printable ASCII characters without leading or trailing spaces");
     });
 
     /**
