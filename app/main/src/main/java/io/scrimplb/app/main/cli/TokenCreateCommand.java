@@ -259,7 +259,7 @@ final class TokenCreateCommand {
                 .filter(range -> range.prefixLength() == 0)
                 .findFirst()
                 .ifPresent(range -> context.err()
-                        .println("Warning: --addresses " + QuotedText.forShell(range)
+                        .println("Warning: --addresses " + QuotedText.forShell(range.toString())
                                 + " lets the holder direct requests to any host that the load balancer can reach."
                                 + " Use the network of the applications instead."));
     }

@@ -32,6 +32,7 @@ class ViewerSecretsTest {
             "filters: [{unless: {headers: 'X-Key: hidden11'}, allow: 10.0.0.1}]",
             "filters: [{auth: {users: 'anna:hidden12'}}]",
             "password: 'anna:hidden13'",
+"filters: [{headers: {request: 'X-Key=hidden16'}}]",
             "header: \"X-Key: hidden14");
 
     @Test

@@ -74,7 +74,7 @@ public final class SchemaReader {
             return Optional.of(object(type, Mapping.of(node.origin(), Map.of(key, node)), path));
         }
         if (!isReported(node)) {
-            problems.add(node.origin(), path, "expected an object { … }, not " + node.label());
+            problems.add(node.origin(), path, "expected an object { … }, not " + labelWithoutSecret(node));
         }
         return Optional.empty();
     }
@@ -118,7 +118,13 @@ public final class SchemaReader {
         }
     }
 
-    private static ConfigNode defaultNode(ValueType<?> type, String text) {
+    /** Describes a node of the wrong shape. A text such as {@code NAME: VALUE} may be a header or a password. */
+private static String labelWithoutSecret(ConfigNode node) {
+boolean pair = node instanceof Scalar scalar && scalar.text().matches("(?s)\\s*[^\\s:=]+\\s*[:=].*");
+return pair ? "a single value" : node.label();
+}
+
+private static ConfigNode defaultNode(ValueType<?> type, String text) {
         return type instanceof ListType<?>
                 ? Sequence.ofCommaSeparated(text, ValueOrigin.DEFAULT)
                 : new Scalar(ValueOrigin.DEFAULT, Kind.TEXT, text);
@@ -182,7 +188,7 @@ public final class SchemaReader {
         } else if (type.single() && (scalars ? node instanceof Scalar : node instanceof Mapping)) {
             elements = List.of(node);
         } else {
-            problems.add(node.origin(), path, "expected a list of " + type.label() + " [ … ], not " + node.label());
+            problems.add(node.origin(), path, "expected a list of " + type.label() + " [ … ], not " + labelWithoutSecret(node));
             return Optional.empty();
         }
         List<Object> converted = new ArrayList<>();
@@ -219,7 +225,7 @@ public final class SchemaReader {
                     });
         }
         if (!(node instanceof Mapping mapping)) {
-            problems.add(node.origin(), path, "expected an object { … }, not " + node.label());
+            problems.add(node.origin(), path, "expected an object { … }, not " + labelWithoutSecret(node));
             return Optional.empty();
         }
         Map<String, Object> converted = new LinkedHashMap<>();

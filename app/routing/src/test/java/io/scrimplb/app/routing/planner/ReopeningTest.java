@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
+import java.util.ArrayList;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.file;
@@ -108,4 +111,20 @@ class ReopeningTest {
         assertThat(List.of(closed().get(0).effect(), reopen("lb", "a.test")))
                 .allSatisfy(text -> assertThat(text).contains(users).contains("10.0.0.4").doesNotContain("anna", HASH));
     }
+
+@Test
+@Tag(Part.SLOW)
+void aLoadBalancerThatMissedTheReopeningOfAFullTableBringsNoRouteBack() {
+List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES).mapToObj(number -> "pr" + number + ".test").toList();
+List<Guard> outdated = new ArrayList<>();
+cluster.registry.onGuardsChanged(outdated::addAll);
+run("one", file("many", "a.test/", ALLOW, 1).withDomains(hosts));
+run("one");
+assertThat(outdated.size()).isEqualTo(Guard.MAX_ROUTES);
+
+reopen("lb", "*.test");
+cluster.registry.mergeGuards(outdated);
+
+assertThat(closed().size()).isZero();
+}
 }

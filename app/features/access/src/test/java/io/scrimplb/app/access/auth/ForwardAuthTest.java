@@ -435,7 +435,7 @@ site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
 
     @Test
 void theHostOfALoginOpensAsTheHintSays() throws Exception {
-site.configure(logins("'url': 'http://auth.example.com/verify'")).limited("wide", "*.example.com/", "");
+site.configure(logins("'url': 'http://10.0.0.5/verify', 'sign-in': 'https://auth.example.com/?rd={url}'")).limited("wide", "*.example.com/", "");
 assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
 
 site.operator("provider", "auth.example.com/", "");

@@ -71,7 +71,8 @@ hashes.putAll(edited.replacedHashes());
 hashes.keySet().retainAll(edited.replaced());
 for (String key : edited.replaced()) {
 String hash = hashOf(definition, key);
-boolean renews = !before.replaced().contains(key) || hasMore(keys(before.layer()), keys(edited.layer()), key);
+boolean isNew = !before.replaced().contains(key) && !hashes.containsKey(key);
+boolean renews = isNew || hasMore(keys(before.layer()), keys(edited.layer()), key);
 if (renews && !hash.isEmpty()) {
 hashes.put(key, hash);
 }

@@ -74,7 +74,7 @@ public final class EverydaySchema {
     private static final Key<List<Map.Entry<String, String>>> HEADER_LINES = Key.of(
                     "header",
                     new ListType<>("\"NAME: VALUE\"", HEADER_LINE),
-                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\". Only an operator sees the values, in 'scrimp show' and the console.").masked();
+                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\". Operators can read the values with 'scrimp show' and in the console.").masked();
 
     static final EverydayKey PASSWORD = translated(
             USERS,
