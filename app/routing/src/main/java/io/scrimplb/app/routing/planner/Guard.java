@@ -31,8 +31,11 @@ public record Guard(
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;
 
-    /** Maximum number of ended guards that are kept. If an older one returns from a peer, its route only closes again. */
-    public static final int MAX_ENDED = 1_000;
+    /**
+     * Maximum number of ended guards that are kept: as many as one command can end. If an older one returns from a peer,
+     * its route only closes again.
+     */
+    public static final int MAX_ENDED = MAX_ROUTES;
 
     /** Orders the changes to one route's guard. In a tie, more protection wins. */
     public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::stampMillis)
