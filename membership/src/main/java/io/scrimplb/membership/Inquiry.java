@@ -31,8 +31,8 @@ public record Inquiry(long number, Question question, String subject, String def
         }
     }
 
-/** Returns whether a subject is a pattern of hosts. The URL of a wildcard route, which has a slash, is not. */
-public static boolean isPattern(String subject) {
-return subject.startsWith("*") && !subject.contains("/");
-}
+    /** Returns whether a subject is a pattern of hosts. The URL of a wildcard route, which has a slash, is not. */
+    public static boolean isPattern(String subject) {
+        return subject.startsWith("*") && !subject.contains("/");
+    }
 }

@@ -94,7 +94,8 @@ final class PrintedCommandsTest {
     @Test
     void nothingRunsIfACommandIsPastedWithTheQuotesAroundIt() throws IOException {
         for (String value : HOSTILE) {
-            assertThat(shell("'scrimp reopen " + QuotedText.forShell(value) + "'\n")).isNotEmpty();
+            assertThat(shell("'scrimp reopen " + QuotedText.forShell(value) + "'\n"))
+                    .isNotEmpty();
         }
     }
 

@@ -93,7 +93,8 @@ public final class PlacementAnswers implements MembershipEvents {
     private CompletableFuture<Placement> store(InquiryAnswer.GuardChange change, Inquiry inquiry) {
         if (change.guards().isEmpty() || inquiry.question() == Inquiry.Question.CLOSED) {
             Placement.State state = change.refused() ? Placement.State.REFUSED : Placement.State.FREE;
-            return CompletableFuture.completedFuture(new Placement(inquiry.number(), state, change.skipped(), change.notes()));
+            return CompletableFuture.completedFuture(
+                    new Placement(inquiry.number(), state, change.skipped(), change.notes()));
         }
         return guards.put(change.guards()).thenApply(stored -> {
             List<String> notes = new ArrayList<>(change.notes());

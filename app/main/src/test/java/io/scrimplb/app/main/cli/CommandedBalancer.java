@@ -59,10 +59,10 @@ final class CommandedBalancer implements AutoCloseable {
     }
 
     int port() {
-return port;
-}
+        return port;
+    }
 
-int originPort() {
+    int originPort() {
         return origin.getAddress().getPort();
     }
 

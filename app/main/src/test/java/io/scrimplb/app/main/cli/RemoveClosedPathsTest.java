@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import java.util.stream.IntStream;
 import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
@@ -37,6 +36,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -213,51 +213,62 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-void tenThousandClosedRoutesTakeOneLineOfTheStatusAndOneCommand() throws Exception {
-Balancer first = new Balancer("first", "one", "");
-Path file = define(first.apps, PROTECTED);
-first.awaitAdmin(FORBIDDEN);
-first.process.close();
-Files.delete(file);
-Path guards = directory.resolve("first/cluster/guards.jsonl");
-String guard = Files.readString(guards).strip();
-Files.write(guards, IntStream.range(0, 10_000).mapToObj(number -> guard.replace("a.test", "pr" + number + ".a.test")).toList());
-first.startAgain();
-Balancer second = new Balancer("second", "one", "");
-await().until(() -> second.scrimp("status").contains("pr0.a.test"));
+    void tenThousandClosedRoutesTakeOneLineOfTheStatusAndOneCommand() throws Exception {
+        Balancer first = new Balancer("first", "one", "");
+        Path file = define(first.apps, PROTECTED);
+        first.awaitAdmin(FORBIDDEN);
+        first.process.close();
+        Files.delete(file);
+        Path guards = directory.resolve("first/cluster/guards.jsonl");
+        String guard = Files.readString(guards).strip();
+        Files.write(
+                guards,
+                IntStream.range(0, 10_000)
+                        .mapToObj(number -> guard.replace("a.test", "pr" + number + ".a.test"))
+                        .toList());
+        first.startAgain();
+        Balancer second = new Balancer("second", "one", "");
+        await().until(() -> second.scrimp("status").contains("pr0.a.test"));
 
-assertThat(first.scrimp("status").lines().filter(line -> line.contains(".a.test")))
-.singleElement().asString().contains("10000", "'scrimp reopen \"*\"'");
-assertThat(first.scrimp("reopen", "*.a.test")).startsWith("1 ").contains("10000", "pr0.a.test", "--yes");
-assertThat(first.scrimp("reopen", "*", "--yes")).startsWith("0 ");
+        assertThat(first.scrimp("status").lines().filter(line -> line.contains(".a.test")))
+                .singleElement()
+                .asString()
+                .contains("10000", "'scrimp reopen \"*\"'");
+        assertThat(first.scrimp("reopen", "*.a.test")).startsWith("1 ").contains("10000", "pr0.a.test", "--yes");
+        assertThat(first.scrimp("reopen", "*", "--yes")).startsWith("0 ");
 
-for (Balancer balancer : List.of(first, second)) {
-await().untilAsserted(() -> assertThat(balancer.scrimp("status")).startsWith("0 ").doesNotContain(".a.test"));
-}
-define(first.apps, PROTECTED);
-first.awaitAdmin(FORBIDDEN);
-}
+        for (Balancer balancer : List.of(first, second)) {
+            await().untilAsserted(() ->
+                    assertThat(balancer.scrimp("status")).startsWith("0 ").doesNotContain(".a.test"));
+        }
+        define(first.apps, PROTECTED);
+        first.awaitAdmin(FORBIDDEN);
+    }
 
-@Test
-void aPatternOpensNothingThatAnyLoadBalancerWouldServe() throws Exception {
-Balancer first = new Balancer("first", "one", "");
-Path file = define(first.apps, PROTECTED);
-first.awaitAdmin(FORBIDDEN);
-Files.delete(file);
-first.awaitAdmin(CLOSED);
-Balancer withSite = new Balancer("second", "one");
+    @Test
+    void aPatternOpensNothingThatAnyLoadBalancerWouldServe() throws Exception {
+        Balancer first = new Balancer("first", "one", "");
+        Path file = define(first.apps, PROTECTED);
+        first.awaitAdmin(FORBIDDEN);
+        Files.delete(file);
+        first.awaitAdmin(CLOSED);
+        Balancer withSite = new Balancer("second", "one");
 
-assertThat(withSite.scrimp("reopen", "*.test", "--yes")).startsWith("1 ").contains("a.test/admin");
-first.process.close();
-assertThat(withSite.scrimp("reopen", "*.test", "--yes")).startsWith("1 ").contains("a.test/admin");
-assertThat(withSite.admin()).isEqualTo(CLOSED);
+        assertThat(withSite.scrimp("reopen", "*.test", "--yes"))
+                .startsWith("1 ")
+                .contains("a.test/admin");
+        first.process.close();
+        assertThat(withSite.scrimp("reopen", "*.test", "--yes"))
+                .startsWith("1 ")
+                .contains("a.test/admin");
+        assertThat(withSite.admin()).isEqualTo(CLOSED);
 
-assertThat(withSite.scrimp("reopen", "a.test/admin", "--yes")).startsWith("0 ");
-assertThat(withSite.admin()).isEqualTo(OPEN);
-}
+        assertThat(withSite.scrimp("reopen", "a.test/admin", "--yes")).startsWith("0 ");
+        assertThat(withSite.admin()).isEqualTo(OPEN);
+    }
 
-@Test
-void whileAContainerEngineIsDownAClosedPathNamesItAsTheLikelyCause() throws Exception {
+    @Test
+    void whileAContainerEngineIsDownAClosedPathNamesItAsTheLikelyCause() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
         lb.awaitAdmin(FORBIDDEN);

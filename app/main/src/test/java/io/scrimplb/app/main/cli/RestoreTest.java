@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.io.Json;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -71,29 +71,34 @@ class RestoreTest {
     }
 
     @Test
-void aSecretThatWasChangedByHandIsNamedButNotShown() throws Exception {
-Path config = directory.resolve("lb.yaml");
-Path token = Files.createDirectories(directory.resolve("state/admin-lb")).resolve("token");
-Files.writeString(token, "generated");
-balancer.command("backup", archive);
-balancer.command("config", "secret", "rotate");
-balancer.stop();
-Files.writeString(config, "# cluster-secret: a comment\n", StandardOpenOption.APPEND);
-assertThat(balancer.command("restore", archive)).doesNotContain("Warning");
+    void aSecretThatWasChangedByHandIsNamedButNotShown() throws Exception {
+        Path config = directory.resolve("lb.yaml");
+        Path token =
+                Files.createDirectories(directory.resolve("state/admin-lb")).resolve("token");
+        Files.writeString(token, "generated");
+        balancer.command("backup", archive);
+        balancer.command("config", "secret", "rotate");
+        balancer.stop();
+        Files.writeString(config, "# cluster-secret: a comment\n", StandardOpenOption.APPEND);
+        assertThat(balancer.command("restore", archive)).doesNotContain("Warning");
 
-Files.writeString(config, Files.readString(config).replace("cluster-secret: ", "cluster-secret: fresh"));
-Files.writeString(token, "fresh");
-Path added = Files.writeString(directory.resolve("apps.d/environment.lb"), "SCRIMP_CLUSTER_SECRET=fresh\n");
+        Files.writeString(config, Files.readString(config).replace("cluster-secret: ", "cluster-secret: fresh"));
+        Files.writeString(token, "fresh");
+        Path added = Files.writeString(directory.resolve("apps.d/environment.lb"), "SCRIMP_CLUSTER_SECRET=fresh\n");
 
-assertThat(List.of(balancer.command("restore", archive, "--dry-run"), balancer.command("restore", archive)))
-.allSatisfy(output -> assertThat(output)
-.contains("Warning", "cluster-secret in " + config, token.toString(), "SCRIMP_CLUSTER_SECRET in " + added)
-.doesNotContain("fresh", "admin-token"));
-assertThat(balancer.command("restore", archive)).doesNotContain("Warning");
-}
+        assertThat(List.of(balancer.command("restore", archive, "--dry-run"), balancer.command("restore", archive)))
+                .allSatisfy(output -> assertThat(output)
+                        .contains(
+                                "Warning",
+                                "cluster-secret in " + config,
+                                token.toString(),
+                                "SCRIMP_CLUSTER_SECRET in " + added)
+                        .doesNotContain("fresh", "admin-token"));
+        assertThat(balancer.command("restore", archive)).doesNotContain("Warning");
+    }
 
-@Test
-void aDamagedLineIsLeftBehindAndTheOthersCount() throws Exception {
+    @Test
+    void aDamagedLineIsLeftBehindAndTheOthersCount() throws Exception {
         balancer.command("backup", archive);
         String alice = token("alice");
         balancer.command("revoke", "alice");

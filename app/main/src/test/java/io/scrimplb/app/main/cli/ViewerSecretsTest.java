@@ -32,7 +32,7 @@ class ViewerSecretsTest {
             "filters: [{unless: {headers: 'X-Key: hidden11'}, allow: 10.0.0.1}]",
             "filters: [{auth: {users: 'anna:hidden12'}}]",
             "password: 'anna:hidden13'",
-"filters: [{headers: {request: 'X-Key=hidden16'}}]",
+            "filters: [{headers: {request: 'X-Key=hidden16'}}]",
             "header: \"X-Key: hidden14");
 
     @Test
@@ -48,8 +48,10 @@ class ViewerSecretsTest {
                         "port: 1\ndomains: bad.test\n" + INVALID.get(i));
             }
             balancer.start();
-            for (String path : List.of("announcements/site", "config/applications/site", "config/defaults/applications")) {
-                var reply = balancer.send(ADMIN_TOKEN, "PUT", path, path.startsWith("config") ? "{" + SETTINGS + "}" : site);
+            for (String path :
+                    List.of("announcements/site", "config/applications/site", "config/defaults/applications")) {
+                var reply = balancer.send(
+                        ADMIN_TOKEN, "PUT", path, path.startsWith("config") ? "{" + SETTINGS + "}" : site);
                 assertThat(reply.ok()).as(reply.body()).isTrue();
             }
             assertThat(balancer.status("anna:hidden15")).isEqualTo(401);
@@ -66,7 +68,10 @@ class ViewerSecretsTest {
             for (String path : paths) {
                 String body = balancer.send(viewer, "GET", path, "").body();
                 answers.append(body);
-                Pattern.compile("hidden\\w+|" + ADMIN_TOKEN).matcher(body).results().forEach(secret -> leaks.add(path + ": " + secret.group()));
+                Pattern.compile("hidden\\w+|" + ADMIN_TOKEN)
+                        .matcher(body)
+                        .results()
+                        .forEach(secret -> leaks.add(path + ": " + secret.group()));
             }
 
             assertThat(leaks).isEmpty();

@@ -20,7 +20,8 @@ public enum Installation {
     /** The environment variable that tells a container its name if it was started with {@code docker run}. */
     public static final String CONTAINER_VARIABLE = "SCRIMPLB_CONTAINER";
 
-    private static final Optional<String> CONTAINER = Optional.ofNullable(System.getenv(CONTAINER_VARIABLE)).map(QuotedText::forShell);
+    private static final Optional<String> CONTAINER =
+            Optional.ofNullable(System.getenv(CONTAINER_VARIABLE)).map(QuotedText::forShell);
 
     /** Returns what the operator types on the machine to run a command, such as {@code status}. */
     public String command(String arguments) {

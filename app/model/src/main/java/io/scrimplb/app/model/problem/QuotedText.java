@@ -1,7 +1,7 @@
 package io.scrimplb.app.model.problem;
 
-import java.util.regex.Pattern;
 import io.scrimplb.io.UntrustedText;
+import java.util.regex.Pattern;
 
 /** Quotes user input in messages, so that a message stays one line of reasonable length. */
 public final class QuotedText {

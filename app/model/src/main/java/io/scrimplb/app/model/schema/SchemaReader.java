@@ -119,12 +119,12 @@ public final class SchemaReader {
     }
 
     /** Describes a node of the wrong shape. A text such as {@code NAME: VALUE} may be a header or a password. */
-private static String labelWithoutSecret(ConfigNode node) {
-boolean pair = node instanceof Scalar scalar && scalar.text().matches("(?s)\\s*[^\\s:=]+\\s*[:=].*");
-return pair ? "a single value" : node.label();
-}
+    private static String labelWithoutSecret(ConfigNode node) {
+        boolean pair = node instanceof Scalar scalar && scalar.text().matches("(?s)\\s*[^\\s:=]+\\s*[:=].*");
+        return pair ? "a single value" : node.label();
+    }
 
-private static ConfigNode defaultNode(ValueType<?> type, String text) {
+    private static ConfigNode defaultNode(ValueType<?> type, String text) {
         return type instanceof ListType<?>
                 ? Sequence.ofCommaSeparated(text, ValueOrigin.DEFAULT)
                 : new Scalar(ValueOrigin.DEFAULT, Kind.TEXT, text);
@@ -188,7 +188,10 @@ private static ConfigNode defaultNode(ValueType<?> type, String text) {
         } else if (type.single() && (scalars ? node instanceof Scalar : node instanceof Mapping)) {
             elements = List.of(node);
         } else {
-            problems.add(node.origin(), path, "expected a list of " + type.label() + " [ … ], not " + labelWithoutSecret(node));
+            problems.add(
+                    node.origin(),
+                    path,
+                    "expected a list of " + type.label() + " [ … ], not " + labelWithoutSecret(node));
             return Optional.empty();
         }
         List<Object> converted = new ArrayList<>();

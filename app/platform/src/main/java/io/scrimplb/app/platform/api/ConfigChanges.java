@@ -62,7 +62,9 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
     Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
             throws StoreException {
         Edit edit = new Edit(
-                key, content.map(text -> rules.completed(key, text)), expected,
+                key,
+                content.map(text -> rules.completed(key, text)),
+                expected,
                 request.caller().name(),
                 request.parameter("comment").orElse(""));
         if (request.isDryRun()) {

@@ -60,8 +60,8 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.LB,
-                    "is " + !loadBalancer + ", so this file is for 'scrimp " + QuotedText.forShell(other) + "' and not for 'scrimp "
-                            + QuotedText.forShell(command) + "'");
+                    "is " + !loadBalancer + ", so this file is for 'scrimp " + QuotedText.forShell(other)
+                            + "' and not for 'scrimp " + QuotedText.forShell(command) + "'");
         }
         boolean hasCredential = root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN);
         if (!loadBalancer && hasCredential && !root.has(ScrimpSchema.PROVIDER) && !root.has(ScrimpSchema.INVITATION)) {

@@ -316,7 +316,7 @@ public final class SharedConfigReader {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
         List<String> replaced = values.find(FilterSchema.REPLACE).orElse(List.of());
-Map<String, String> hashes = values.find(FilterSchema.REPLACED_HASHES).orElse(Map.of());
+        Map<String, String> hashes = values.find(FilterSchema.REPLACED_HASHES).orElse(Map.of());
         if (!faulty) {
             return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, hashes, true);
         }

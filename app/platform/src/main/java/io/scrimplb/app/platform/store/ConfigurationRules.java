@@ -36,8 +36,8 @@ public interface ConfigurationRules {
         return true;
     }
 
-/** Returns the JSON to save for an edited document, including any fields that the load balancer maintains. */
-default String completed(DocumentKey key, String content) {
-return content;
-}
+    /** Returns the JSON to save for an edited document, including any fields that the load balancer maintains. */
+    default String completed(DocumentKey key, String content) {
+        return content;
+    }
 }

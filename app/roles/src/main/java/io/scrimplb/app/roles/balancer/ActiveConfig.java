@@ -1,33 +1,32 @@
 package io.scrimplb.app.roles.balancer;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.io.Json;
-import io.scrimplb.app.platform.config.settings.FilterSchema;
-import io.scrimplb.app.platform.store.DocumentContent;
-import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.platform.config.settings.Lineage;
-import io.scrimplb.app.platform.config.application.DocumentSchema;
-import io.scrimplb.app.platform.config.settings.EverydayAccess;
-import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -36,6 +35,7 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
@@ -356,35 +356,38 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                         after.hasPasswordConflict(application) && !before.hasPasswordConflict(application));
         return Stream.concat(edited, affected)
                 .map(application -> application.name() + " would check two passwords for one request, which locks out"
-                        + " the users of both; keep all users in one list. 'scrimp show " + QuotedText.forShell(application.name())
+                        + " the users of both; keep all users in one list. 'scrimp show "
+                        + QuotedText.forShell(application.name())
                         + "' shows where a password is set already")
                 .toList();
     }
 
     /** Records in an override what it replaces; see {@link EverydayAccess#replacedHashes}. */
-@Override
-public String completed(DocumentKey key, String content) {
-if (!key.kind().equals(DocumentSchema.APPLICATIONS)) {
-return content;
-}
-var definition = control.status().registry().definitions().get(key.name());
-var edited = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-synchronized (candidateLock) {
-edited.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
-}
-Map<String, String> hashes = EverydayAccess.replacedHashes(
-definition == null ? SettingsLayer.NONE : definition.application().options().settings(),
-shared().application(key.name()).settings(),
-edited.result().config().application(key.name()).settings());
-ObjectNode document = DocumentContent.read(content);
-document.remove(FilterSchema.REPLACED_HASHES.name());
-if (!hashes.isEmpty()) {
-document.set(FilterSchema.REPLACED_HASHES.name(), Json.tree(hashes));
-}
-return document.toString();
-}
+    @Override
+    public String completed(DocumentKey key, String content) {
+        if (!key.kind().equals(DocumentSchema.APPLICATIONS)) {
+            return content;
+        }
+        var definition = control.status().registry().definitions().get(key.name());
+        var edited = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        synchronized (candidateLock) {
+            edited.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
+        }
+        Map<String, String> hashes = EverydayAccess.replacedHashes(
+                definition == null
+                        ? SettingsLayer.NONE
+                        : definition.application().options().settings(),
+                shared().application(key.name()).settings(),
+                edited.result().config().application(key.name()).settings());
+        ObjectNode document = DocumentContent.read(content);
+        document.remove(FilterSchema.REPLACED_HASHES.name());
+        if (!hashes.isEmpty()) {
+            document.set(FilterSchema.REPLACED_HASHES.name(), Json.tree(hashes));
+        }
+        return document.toString();
+    }
 
-/** Returns rules that validate documents in the same way as a running load balancer. */
+    /** Returns rules that validate documents in the same way as a running load balancer. */
     public static ConfigurationRules rules() {
         return candidate -> problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
     }

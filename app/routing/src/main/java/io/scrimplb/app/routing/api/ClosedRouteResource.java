@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.api;
 
-import java.util.stream.Stream;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -13,6 +12,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Lists the closed routes in the API and in {@code scrimp doctor}. They are problems only if they hold somebody back. */
 public record ClosedRouteResource(Supplier<List<ClosedRoute>> routes) implements Feature {
@@ -31,10 +31,12 @@ public record ClosedRouteResource(Supplier<List<ClosedRoute>> routes) implements
 
     @Override
     public List<Problem> examine() {
-List<ClosedRoute> all = routes.get();
-Stream<Problem> wanted = all.stream().filter(ClosedRoute::holdsBack)
-.map(route -> RoutingProblem.ROUTE_CLOSED.about(route.url(), arg("description", route.description())));
-Stream<Problem> unused = ClosedRoute.summarizeUnused(all).stream().map(line -> RoutingProblem.ROUTE_CLOSED.of(arg("description", line)));
-return Stream.concat(wanted, unused).toList();
+        List<ClosedRoute> all = routes.get();
+        Stream<Problem> wanted = all.stream()
+                .filter(ClosedRoute::holdsBack)
+                .map(route -> RoutingProblem.ROUTE_CLOSED.about(route.url(), arg("description", route.description())));
+        Stream<Problem> unused = ClosedRoute.summarizeUnused(all).stream()
+                .map(line -> RoutingProblem.ROUTE_CLOSED.of(arg("description", line)));
+        return Stream.concat(wanted, unused).toList();
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -12,6 +11,7 @@ import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
@@ -259,7 +259,10 @@ public record EffectiveConfigResources(
 
     private static Reply json(AdminRequest request, List<EffectiveValue> values) throws IOException {
         boolean operator = request.caller().access() == Access.OPERATE;
-var settings = new Settings(values.stream().map(value -> operator ? value : EverydaySchema.forViewer(value)).map(Setting::of).toList());
+        var settings = new Settings(values.stream()
+                .map(value -> operator ? value : EverydaySchema.forViewer(value))
+                .map(Setting::of)
+                .toList());
         return Reply.json(200, Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(settings));
     }
 }

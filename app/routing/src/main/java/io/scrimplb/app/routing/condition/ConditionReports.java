@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.condition;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;

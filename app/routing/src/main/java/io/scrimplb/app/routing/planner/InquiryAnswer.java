@@ -1,20 +1,16 @@
 package io.scrimplb.app.routing.planner;
 
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.Comparator;
-import java.util.Locale;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Inquiry;
-import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.AdminState;
@@ -22,24 +18,27 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
 public record InquiryAnswer(Plan plan, Source requester) {
 
-/** Maximum number of routes that are listed for a pattern. That many URLs of 80 characters fit into one answer. */
-private static final int MAX_LISTED = 100;
+    /** Maximum number of routes that are listed for a pattern. That many URLs of 80 characters fit into one answer. */
+    private static final int MAX_LISTED = 100;
 
-private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPORT_CHARS - 1) + "}(?= |$)|\\S+");
-
+    private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPORT_CHARS - 1) + "}(?= |$)|\\S+");
 
     /**
      * Returns why an application cannot be added, or an empty list.
@@ -189,11 +188,11 @@ private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPO
      * @param refused whether the asker may not do this, in which case the notes say why
      * @param skipped the routes that match a pattern but stay closed, written alike on all load balancers
      */
-public record GuardChange(List<Guard> guards, List<String> notes, boolean refused, List<String> skipped) {
-public GuardChange(List<Guard> guards, List<String> notes, boolean refused) {
-this(guards, notes, refused, List.of());
-}
-}
+    public record GuardChange(List<Guard> guards, List<String> notes, boolean refused, List<String> skipped) {
+        public GuardChange(List<Guard> guards, List<String> notes, boolean refused) {
+            this(guards, notes, refused, List.of());
+        }
+    }
 
     /**
      * Drops the definitions of an application whose sources are absent. Its guards stay, and the notes say so. A limited
@@ -218,7 +217,8 @@ this(guards, notes, refused, List.of());
                 .filter(route -> !present || plan.closedRoutes().containsKey(route))
                 .sorted(Route.ORDER)
                 .map(plan.settings().policy().claims().tls()::url)
-                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen " + QuotedText.forShell(url) + "'")
+                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen "
+                        + QuotedText.forShell(url) + "'")
                 .limit(WireLimits.REPORT_LINES)
                 .toList();
         return new GuardChange(
@@ -233,9 +233,9 @@ this(guards, notes, refused, List.of());
     public GuardChange reopening(String hostOrUrl, boolean backend, Collection<Guard> storedGuards, Instant now) {
         var guards = new Guards(storedGuards, plan.settings().policy());
         if (Inquiry.isPattern(hostOrUrl)) {
-return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
-}
-Set<Route> named = new HashSet<>();
+            return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
+        }
+        Set<Route> named = new HashSet<>();
         Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
                 .filter(route -> requester.allows(route) && isNamed(route, hostOrUrl))
                 .forEach(route -> named.addAll(guards.affectedRoutes(route)));
@@ -260,40 +260,44 @@ Set<Route> named = new HashSet<>();
     }
 
     /** Ends the guards that match a pattern and hold nobody back, so that nothing is served as a result. */
-private GuardChange reopeningUnused(String pattern, boolean backend, Guards guards, Instant now) {
-List<String> reopened = new ArrayList<>();
-List<String> skipped = new ArrayList<>();
-plan.closedRoutes().forEach((route, closed) -> {
-boolean permitted = requester.allows(route) && (!backend || guards.isSetOnlyBy(route, requester));
-if (!permitted || !Claims.covers(pattern, route.host())) {
-return;
-}
-if (closed.holdsBack()) {
-boolean onDefaultPort = route.kind() == Route.Kind.HTTP && route.port() == plan.settings().policy().claims().defaultListenPort();
-skipped.add(onDefaultPort ? route.host() + route.path() : closed.url());
-} else {
-guards.reopen(route);
-reopened.add(closed.url());
-}
-});
-List<String> notes = new ArrayList<>();
-if (!reopened.isEmpty()) {
-notes.add("Once reopened, any application may take these routes (" + reopened.size() + "), even without protection:");
-notes.addAll(reopened.size() < WireLimits.REPORT_LINES ? reopened : lines(Problem.listed(reopened, MAX_LISTED)));
-}
-if (reopened.size() > MAX_LISTED) {
-notes.add("'scrimp status --json' on a load balancer lists all closed routes.");
-}
-skipped.sort(Comparator.naturalOrder());
-return new GuardChange(guards.changes(now).stream().filter(Guard::removed).toList(), notes, false, skipped);
-}
+    private GuardChange reopeningUnused(String pattern, boolean backend, Guards guards, Instant now) {
+        List<String> reopened = new ArrayList<>();
+        List<String> skipped = new ArrayList<>();
+        plan.closedRoutes().forEach((route, closed) -> {
+            boolean permitted = requester.allows(route) && (!backend || guards.isSetOnlyBy(route, requester));
+            if (!permitted || !Claims.covers(pattern, route.host())) {
+                return;
+            }
+            if (closed.holdsBack()) {
+                boolean onDefaultPort = route.kind() == Route.Kind.HTTP
+                        && route.port() == plan.settings().policy().claims().defaultListenPort();
+                skipped.add(onDefaultPort ? route.host() + route.path() : closed.url());
+            } else {
+                guards.reopen(route);
+                reopened.add(closed.url());
+            }
+        });
+        List<String> notes = new ArrayList<>();
+        if (!reopened.isEmpty()) {
+            notes.add("Once reopened, any application may take these routes (" + reopened.size()
+                    + "), even without protection:");
+            notes.addAll(
+                    reopened.size() < WireLimits.REPORT_LINES ? reopened : lines(Problem.listed(reopened, MAX_LISTED)));
+        }
+        if (reopened.size() > MAX_LISTED) {
+            notes.add("'scrimp status --json' on a load balancer lists all closed routes.");
+        }
+        skipped.sort(Comparator.naturalOrder());
+        return new GuardChange(
+                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false, skipped);
+    }
 
-/** Breaks a text between words, because the cluster cuts off a long line. */
-private static List<String> lines(String text) {
-return LINE.matcher(text).results().map(MatchResult::group).toList();
-}
+    /** Breaks a text between words, because the cluster cuts off a long line. */
+    private static List<String> lines(String text) {
+        return LINE.matcher(text).results().map(MatchResult::group).toList();
+    }
 
-private boolean isNamed(Route route, String hostOrUrl) {
+    private boolean isNamed(Route route, String hostOrUrl) {
         String withScheme = hostOrUrl.contains("://") ? hostOrUrl : "http://" + hostOrUrl;
         return hostOrUrl.contains("/")
                 ? hasUrl(route, withScheme)

@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AccessSpec;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -20,9 +20,9 @@ final class ProtectionText {
     private static final int MAX_CHARS = 120;
 
     /** Maximum number of users, and of networks, that are named for one filter. The others are counted. */
-private static final int MAX_ADMITTED = 200;
+    private static final int MAX_ADMITTED = 200;
 
-private ProtectionText() {}
+    private ProtectionText() {}
 
     /** Returns a summary of the access filters in a list, such as "an allow list (10.0.0.0/8) for /admin". */
     static String summary(List<FilterSpec> filters) {
@@ -42,25 +42,28 @@ private ProtectionText() {}
     }
 
     /** Returns a sentence for each filter that names whom it admits. Each sentence begins with a space. */
-static String admitted(List<FilterSpec> filters) {
-StringBuilder text = new StringBuilder();
-for (FilterSpec filter : filters) {
-if (filter.unconditional() instanceof AllowSpec allow) {
-text.append(admitted("Networks", allow.networks(), filter));
-} else if (filter.unconditional() instanceof AuthSpec auth) {
-text.append(admitted("Users", auth.users().keySet().stream().sorted().toList(), filter))
-.append(admitted("Users", auth.emails(), filter))
-.append(admitted("Groups", auth.groups(), filter));
-}
-}
-return UntrustedText.printable(text.toString());
-}
+    static String admitted(List<FilterSpec> filters) {
+        StringBuilder text = new StringBuilder();
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof AllowSpec allow) {
+                text.append(admitted("Networks", allow.networks(), filter));
+            } else if (filter.unconditional() instanceof AuthSpec auth) {
+                text.append(admitted(
+                                "Users", auth.users().keySet().stream().sorted().toList(), filter))
+                        .append(admitted("Users", auth.emails(), filter))
+                        .append(admitted("Groups", auth.groups(), filter));
+            }
+        }
+        return UntrustedText.printable(text.toString());
+    }
 
-private static String admitted(String kind, List<String> names, FilterSpec filter) {
-return names.isEmpty() ? "" : " " + kind + " admitted" + condition(filter) + ": " + Problem.listed(names, MAX_ADMITTED) + ".";
-}
+    private static String admitted(String kind, List<String> names, FilterSpec filter) {
+        return names.isEmpty()
+                ? ""
+                : " " + kind + " admitted" + condition(filter) + ": " + Problem.listed(names, MAX_ADMITTED) + ".";
+    }
 
-private static String condition(FilterSpec filter) {
+    private static String condition(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return "";
         }

@@ -90,11 +90,13 @@ public enum RegistryProblem implements ProblemCode {
                     + " login {login}.",
             "Run the login service on a machine whose invitation has no limits.")),
     LOGIN_HOST_CLOSED(warning(
-"login",
-"A host of the login {name} is closed",
-"{host} answers 503 instead of reaching {other}, because a machine with a limited invitation must not" + " receive the requests of a login.",
-"Add {host} to the domains of an application on a machine whose invitation has no limits, or give" + " {other} domains that do not cover it.")),
-HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
+            "login",
+            "A host of the login {name} is closed",
+            "{host} answers 503 instead of reaching {other}, because a machine with a limited invitation must not"
+                    + " receive the requests of a login.",
+            "Add {host} to the domains of an application on a machine whose invitation has no limits, or give"
+                    + " {other} domains that do not cover it.")),
+    HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
             "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
                     + " that this would affect, so the HSTS header is sent without includeSubDomains.",
             "Remove include-subdomains.")),
@@ -156,8 +158,10 @@ HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
     ACCESS_OVERRIDDEN(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
-            "Its labels or its file set {key}, but another value from the console or 'scrimp add' is in force." + " Users and networks that you add to or remove from the labels or the file are not affected.",
-            "Make the same change in the console, or run 'scrimp add {name} --unset {key}' to return to the labels or" + " the file. To keep the value that is in force, delete {key} from them.")),
+            "Its labels or its file set {key}, but another value from the console or 'scrimp add' is in force."
+                    + " Users and networks that you add to or remove from the labels or the file are not affected.",
+            "Make the same change in the console, or run 'scrimp add {name} --unset {key}' to return to the labels or"
+                    + " the file. To keep the value that is in force, delete {key} from them.")),
     RESOURCES_UNKNOWN(warning(
             Subject.APPLICATION,
             "{name} is not balanced by drf",
@@ -173,9 +177,10 @@ HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
     PROTECTION_DIFFERS(leftOut(
             "{source} is left out, because {url} was served for {holder} with {protection}, but it has {offered}.",
             "Give it the same protection. Or stop the protected definition, and then run 'scrimp reopen {url}'.")),
-    TOO_MANY_GUARDS(notRouted(
-            "The definition is refused, because the load balancer already guards {limit} protected routes.",
-            "Run 'scrimp reopen \"*\"' to forget the closed routes that no application wants. 'scrimp status' lists the others.")),
+    TOO_MANY_GUARDS(
+            notRouted(
+                    "The definition is refused, because the load balancer already guards {limit} protected routes.",
+                    "Run 'scrimp reopen \"*\"' to forget the closed routes that no application wants. 'scrimp status' lists the others.")),
     CLOSED_APPLICATION_GONE(closed(
             "it was served with {protection}",
             "Define the application again, or run 'scrimp reopen {url}' to open the route.")),

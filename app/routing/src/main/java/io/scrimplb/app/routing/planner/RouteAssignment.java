@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import java.util.HashSet;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,9 +50,9 @@ final class RouteAssignment {
     private final Map<Route, Candidate> heldBack = new HashMap<>();
 
     /** The routes that are closed because their definitions are refused. */
-private final Set<Route> invalid = new HashSet<>();
+    private final Set<Route> invalid = new HashSet<>();
 
-/** The served applications that rewrite paths, by host and name. */
+    /** The served applications that rewrite paths, by host and name. */
     private final Map<String, Map<String, MergedApplication>> rewriting = new HashMap<>();
 
     // The first route of a port, or of a host on a port, decides its protocol.
@@ -281,20 +281,22 @@ private final Set<Route> invalid = new HashSet<>();
                 if (route.host().startsWith("*") && application.isLimited()) {
                     login.hosts().stream()
                             .filter(host -> Claims.covers(route.host(), host))
-                            .forEach(host -> closeLoginHost(new Route(route.kind(), route.port(), host, "/"), login, application));
+                            .forEach(host -> closeLoginHost(
+                                    new Route(route.kind(), route.port(), host, "/"), login, application));
                 }
             });
         }
     }
 
     private void closeLoginHost(Route route, LoginConfig login, MergedApplication limited) {
-close(route, login.name());
-if (closed.containsKey(route)) {
-findings.add(RegistryProblem.LOGIN_HOST_CLOSED.about(login.name(), arg("host", route.host()), arg("other", limited.name())));
-}
-}
+        close(route, login.name());
+        if (closed.containsKey(route)) {
+            findings.add(RegistryProblem.LOGIN_HOST_CLOSED.about(
+                    login.name(), arg("host", route.host()), arg("other", limited.name())));
+        }
+    }
 
-private void close(Route route, String name) {
+    private void close(Route route, String name) {
         if (!route.kind().takesWholePort()
                 && reservation(route).isEmpty()
                 && rival(route).isEmpty()) {
@@ -358,8 +360,11 @@ private void close(Route route, String name) {
         // A stopped container that holds nobody back is an outage, and not a closed route.
         idle.removeIf(route -> served.containsKey(route) && !claimants.containsKey(route));
         SortedMap<Route, ClosedRoute> described = new TreeMap<>(Route.ORDER);
-        List<Route> wildcards = served.keySet().stream().filter(route -> route.host().startsWith("*")).sorted(Route.ORDER).toList();
-for (Route route : idle) {
+        List<Route> wildcards = served.keySet().stream()
+                .filter(route -> route.host().startsWith("*"))
+                .sorted(Route.ORDER)
+                .toList();
+        for (Route route : idle) {
             Guards.Requirement required = guards.requirement(route);
             Optional<Candidate> next = Optional.ofNullable(claimants.get(route))
                     .or(() -> fallback(route).map(MergedApplication::first));
@@ -367,28 +372,39 @@ for (Route route : idle) {
                             && covering.name().equals(required.application())
                             && !closed.containsKey(route))
                     .isEmpty()) {
-                Optional<Candidate> waiting = next.or(() -> wildcards.stream().filter(wildcard -> hides(route, wildcard)).findFirst().map(served::get).map(MergedApplication::first));
-boolean holdsBack = waiting.isPresent() || invalid.contains(route) || (sharesServer(route) && rewritingBeside(route).findAny().isPresent());
-described.put(
+                Optional<Candidate> waiting = next.or(() -> wildcards.stream()
+                        .filter(wildcard -> hides(route, wildcard))
+                        .findFirst()
+                        .map(served::get)
+                        .map(MergedApplication::first));
+                boolean holdsBack = waiting.isPresent()
+                        || invalid.contains(route)
+                        || (sharesServer(route)
+                                && rewritingBeside(route).findAny().isPresent());
+                described.put(
                         route,
                         new ClosedRoute(
                                 tls.url(route),
                                 route.host(),
                                 required.application(),
                                 required.protection(),
-                                effect(route, waiting), holdsBack));
+                                effect(route, waiting),
+                                holdsBack));
             }
         }
         return described;
     }
 
     /** Returns whether a closed route, such as {@code a.example.com/}, takes requests from {@code *.example.com/api}. */
-private static boolean hides(Route closed, Route wildcard) {
-return closed.kind() == wildcard.kind() && closed.port() == wildcard.port() && !closed.host().equals(wildcard.host())
-&& Claims.covers(wildcard.host(), closed.host()) && prefixes(wildcard.path()).contains(closed.path());
-}
+    private static boolean hides(Route closed, Route wildcard) {
+        return closed.kind() == wildcard.kind()
+                && closed.port() == wildcard.port()
+                && !closed.host().equals(wildcard.host())
+                && Claims.covers(wildcard.host(), closed.host())
+                && prefixes(wildcard.path()).contains(closed.path());
+    }
 
-private String effect(Route route, Optional<Candidate> next) {
+    private String effect(Route route, Optional<Candidate> next) {
         String direct = next.map(candidate -> candidate.isProtected()
                         ? "it leads to " + candidate.name() + ", which has "
                                 + ProtectionText.of(candidate.protections())
@@ -399,7 +415,10 @@ private String effect(Route route, Optional<Candidate> next) {
                 .distinct()
                 .sorted()
                 .toList();
-        return "Once reopened, " + direct + "." + next.map(candidate -> ProtectionText.admitted(candidate.settings().filters())).orElse("")
+        return "Once reopened, " + direct + "."
+                + next.map(candidate ->
+                                ProtectionText.admitted(candidate.settings().filters()))
+                        .orElse("")
                 + (sharesServer(route) && !rewriters.isEmpty()
                         ? " Its paths are then also served through " + Findings.listed(rewriters) + "."
                         : "");

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -233,8 +233,8 @@ final class ApplicationProblems {
         if (!drained.onBackend()) {
             return "in the console";
         }
-        return "with 'scrimp drain" + (wholeMachine ? "" : " " + QuotedText.forShell(name)) + " --undo --backend " + QuotedText.forShell(machine)
-                + "' on a load balancer, or in the console";
+        return "with 'scrimp drain" + (wholeMachine ? "" : " " + QuotedText.forShell(name)) + " --undo --backend "
+                + QuotedText.forShell(machine) + "' on a load balancer, or in the console";
     }
 
     private static boolean takesNewClients(Assessment judged) {

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.rollout;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.spec.SplitSpec;
 import java.util.HashMap;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Specifies which versions of an application get requests, and which are on standby.
@@ -93,7 +92,9 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
                     application,
                     arg("version", version),
                     arg("description", sentence()),
-                    arg("promote", "scrimp deploy " + QuotedText.forShell(application) + " --promote" + versionOption()));
+                    arg(
+                            "promote",
+                            "scrimp deploy " + QuotedText.forShell(application) + " --promote" + versionOption()));
         }
 
         private String versionOption() {

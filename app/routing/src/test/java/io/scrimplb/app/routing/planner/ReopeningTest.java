@@ -1,8 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.testing.Part;
-import org.junit.jupiter.api.Tag;
-import java.util.ArrayList;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.file;
@@ -12,9 +9,12 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.wire.WireMessage;
+import io.scrimplb.testing.Part;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,7 +39,9 @@ class ReopeningTest {
 
     /** Returns the answer as it arrives at the command. */
     private String reopen(String machine, String subject) {
-        return String.join(" ", WireMessage.Report.of(cluster.reopen(machine, subject).notes()).problems());
+        return String.join(
+                " ",
+                WireMessage.Report.of(cluster.reopen(machine, subject).notes()).problems());
     }
 
     private List<ClosedRoute> closed() {
@@ -100,31 +102,38 @@ class ReopeningTest {
 
     @Test
     void afterARenameTheUsersAndNetworksThatReturnAreNamed() {
-        List<String> users = IntStream.range(10, 90).mapToObj(number -> "user" + number).toList();
+        List<String> users =
+                IntStream.range(10, 90).mapToObj(number -> "user" + number).toList();
         String labels = users.stream()
                 .map(user -> '"' + user + ':' + HASH + '"')
-                .collect(Collectors.joining(",", "{\"allow\": [\"10.0.0.1\", \"10.0.0.2\", \"10.0.0.3\", \"10.0.0.4\"], \"password\": [", "]}"));
+                .collect(Collectors.joining(
+                        ",",
+                        "{\"allow\": [\"10.0.0.1\", \"10.0.0.2\", \"10.0.0.3\", \"10.0.0.4\"], \"password\": [",
+                        "]}"));
         cluster.decide("applications", "wiki", "{\"password\": \"anna:" + HASH + "\", \"replace\": [\"password\"]}");
         run("one", file("wiki", "a.test/", labels, 1));
         run("one", file("renamed", "a.test/", labels, 2));
 
         assertThat(List.of(closed().get(0).effect(), reopen("lb", "a.test")))
-                .allSatisfy(text -> assertThat(text).contains(users).contains("10.0.0.4").doesNotContain("anna", HASH));
+                .allSatisfy(text ->
+                        assertThat(text).contains(users).contains("10.0.0.4").doesNotContain("anna", HASH));
     }
 
-@Test
-@Tag(Part.SLOW)
-void aLoadBalancerThatMissedTheReopeningOfAFullTableBringsNoRouteBack() {
-List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES).mapToObj(number -> "pr" + number + ".test").toList();
-List<Guard> outdated = new ArrayList<>();
-cluster.registry.onGuardsChanged(outdated::addAll);
-run("one", file("many", "a.test/", ALLOW, 1).withDomains(hosts));
-run("one");
-assertThat(outdated.size()).isEqualTo(Guard.MAX_ROUTES);
+    @Test
+    @Tag(Part.SLOW)
+    void aLoadBalancerThatMissedTheReopeningOfAFullTableBringsNoRouteBack() {
+        List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES)
+                .mapToObj(number -> "pr" + number + ".test")
+                .toList();
+        List<Guard> outdated = new ArrayList<>();
+        cluster.registry.onGuardsChanged(outdated::addAll);
+        run("one", file("many", "a.test/", ALLOW, 1).withDomains(hosts));
+        run("one");
+        assertThat(outdated.size()).isEqualTo(Guard.MAX_ROUTES);
 
-reopen("lb", "*.test");
-cluster.registry.mergeGuards(outdated);
+        reopen("lb", "*.test");
+        cluster.registry.mergeGuards(outdated);
 
-assertThat(closed().size()).isZero();
-}
+        assertThat(closed().size()).isZero();
+    }
 }

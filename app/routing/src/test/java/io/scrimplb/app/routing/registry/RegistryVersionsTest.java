@@ -224,7 +224,10 @@ class RegistryVersionsTest {
 
         cluster.announce("a");
 
-        assertThat(cluster.problems()).singleElement().asString().contains("'scrimp deploy catalog --promote --version \\$\\(reboot\\)'");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("'scrimp deploy catalog --promote --version \\$\\(reboot\\)'");
     }
 
     private void promoteSecond() throws RolloutAction.Refused {

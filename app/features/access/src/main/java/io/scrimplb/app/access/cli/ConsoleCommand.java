@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.cli;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.api.SessionResources;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandSpecs;

@@ -424,7 +424,7 @@ final class ForwardAuthTest {
 
         assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
 
-site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
+        site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
                 .isEqualTo(503);
         assertThat(site.problems()).anyMatch(line -> line.contains("belongs to the login sso"));
@@ -434,18 +434,19 @@ site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
     }
 
     @Test
-void theHostOfALoginOpensAsTheHintSays() throws Exception {
-site.configure(logins("'url': 'http://10.0.0.5/verify', 'sign-in': 'https://auth.example.com/?rd={url}'")).limited("wide", "*.example.com/", "");
-assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
+    void theHostOfALoginOpensAsTheHintSays() throws Exception {
+        site.configure(logins("'url': 'http://10.0.0.5/verify', 'sign-in': 'https://auth.example.com/?rd={url}'"))
+                .limited("wide", "*.example.com/", "");
+        assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
 
-site.operator("provider", "auth.example.com/", "");
+        site.operator("provider", "auth.example.com/", "");
 
-assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
-assertThat(site.problems()).isEmpty();
-}
+        assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
+        assertThat(site.problems()).isEmpty();
+    }
 
-@Test
-void aLimitedBackendGetsNoPathWithinThatOfTheLogin() throws Exception {
+    @Test
+    void aLimitedBackendGetsNoPathWithinThatOfTheLogin() throws Exception {
         site.configure(logins("'url': 'http://localhost/verify', 'application': 'oauth2-proxy'"))
                 .announce(Claims.UNLIMITED, "oauth2-proxy", "shop.example.com/oauth2", "", AuthSite.port(login))
                 .limited("shop", "shop.example.com/", "")

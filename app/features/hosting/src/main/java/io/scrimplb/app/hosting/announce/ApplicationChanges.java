@@ -1,7 +1,5 @@
 package io.scrimplb.app.hosting.announce;
 
-import java.util.Collections;
-import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.deploy.Deploys;
@@ -13,6 +11,7 @@ import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -38,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -285,7 +285,8 @@ public final class ApplicationChanges implements MembershipEvents {
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
         if (file.endpoints(name).isEmpty()) {
             throw new RefusedException(
-                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + QuotedText.forShell(name));
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit "
+                            + QuotedText.forShell(name));
         }
         return file;
     }
@@ -585,37 +586,49 @@ public final class ApplicationChanges implements MembershipEvents {
      */
     public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
         Optional<String> skipped = Inquiry.isPattern(hostOrUrl) ? describeSkipped(hostOrUrl) : Optional.empty();
-List<String> notes = askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl).notes();
-if (notes.isEmpty() && skipped.isPresent()) {
-throw new RefusedException("nothing was reopened. " + skipped.get());
-}
-return Stream.concat(notes.stream(), skipped.stream()).toList();
-}
+        List<String> notes = askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+                .notes();
+        if (notes.isEmpty() && skipped.isPresent()) {
+            throw new RefusedException("nothing was reopened. " + skipped.get());
+        }
+        return Stream.concat(notes.stream(), skipped.stream()).toList();
+    }
 
-/**
+    /**
      * Names the routes that a pattern skips, if there are any.
      *
      * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
      */
-private Optional<String> describeSkipped(String pattern) throws RefusedException {
-List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream().map(Placement::urls).distinct().toList();
-String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
-if (lists.size() > 1) {
-throw new RefusedException("nothing was reopened, because the load balancers differ in which of these routes"
-+ " an application would then serve: " + routes + ". Reopen them by their URLs, or use a narrower pattern");
-}
-return routes.isEmpty() ? Optional.empty() : Optional.of("Skipped, because an application would then serve them: " + routes + ". Reopen these by their URLs.");
-}
+    private Optional<String> describeSkipped(String pattern) throws RefusedException {
+        List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream()
+                .map(Placement::urls)
+                .distinct()
+                .toList();
+        String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+        if (lists.size() > 1) {
+            throw new RefusedException(
+                    "nothing was reopened, because the load balancers differ in which of these routes"
+                            + " an application would then serve: " + routes
+                            + ". Reopen them by their URLs, or use a narrower pattern");
+        }
+        return routes.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Skipped, because an application would then serve them: " + routes
+                        + ". Reopen these by their URLs.");
+    }
 
     /**
      * Asks every load balancer. One that heard of a change only from a peer might still have the definition,
      * and would guard its routes again.
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
-return Collections.max(askEach(question, subject), Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED).thenComparing(answer -> answer.notes().size()));
-}
+        return Collections.max(
+                askEach(question, subject),
+                Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
+                        .thenComparing(answer -> answer.notes().size()));
+    }
 
-private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
+    private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
         TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -637,9 +650,9 @@ private List<Placement> askEach(Inquiry.Question question, String subject) throw
             received.putAll(collect(awaited, ASK_AGAIN.after(round)));
         }
         if (received.isEmpty()) {
-throw new RefusedException(NO_ANSWER);
-}
-return List.copyOf(received.values());
+            throw new RefusedException(NO_ANSWER);
+        }
+        return List.copyOf(received.values());
     }
 
     /** Returns the first answer to each of the numbered inquiries that is answered in time. */

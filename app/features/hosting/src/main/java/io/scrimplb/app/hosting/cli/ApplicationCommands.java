@@ -125,7 +125,8 @@ public record ApplicationCommands(CommandContext context) {
         int status = file.status();
         if (access == null && status == CONFLICT) {
             throw new CommandFailure(name + " was not changed: " + file.text()
-                    + ". Or run this on a load balancer that serves it: scrimp add " + QuotedText.forShell(name) + options.accessOptions());
+                    + ". Or run this on a load balancer that serves it: scrimp add " + QuotedText.forShell(name)
+                    + options.accessOptions());
         }
         if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
             return false;

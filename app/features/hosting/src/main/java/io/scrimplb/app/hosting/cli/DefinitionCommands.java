@@ -82,7 +82,8 @@ public record DefinitionCommands(CommandContext context) {
             errors.forEach(context.err()::println);
             if (!errors.isEmpty() && !all.containsKey(name)) {
                 throw new CommandFailure(
-                        ExitCode.CONFIGURATION, name + " is not served; correct its file with: scrimp edit " + QuotedText.forShell(name));
+                        ExitCode.CONFIGURATION,
+                        name + " is not served; correct its file with: scrimp edit " + QuotedText.forShell(name));
             }
         }
     }

@@ -1,11 +1,11 @@
 package io.scrimplb.app.hosting.cli;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.api.ConfigResources;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.cli.CommandFailure;

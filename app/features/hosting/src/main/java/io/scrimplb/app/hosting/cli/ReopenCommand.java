@@ -23,12 +23,13 @@ public record ReopenCommand(CommandContext context) {
                 "",
                 "Examples:  scrimp reopen blog.example.com",
                 "           scrimp reopen https://example.com/admin",
-"           scrimp reopen '*.example.com'",
+                "           scrimp reopen '*.example.com'",
                 "",
                 "Says what will become public, and asks first. 'scrimp status' lists closed routes.",
                 "A pattern skips the routes that an application would then serve; give their URLs.",
-"A backend can reopen only what its own definitions protected.");
-        Supplier<String> route = CommandSpecs.argument(spec, "HOST|URL", "All closed routes of a host or a pattern, or one route");
+                "A backend can reopen only what its own definitions protected.");
+        Supplier<String> route =
+                CommandSpecs.argument(spec, "HOST|URL", "All closed routes of a host or a pattern, or one route");
         BooleanSupplier yes = CommandSpecs.flag(spec, "Reopens without asking", "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.setAction(spec, () -> {

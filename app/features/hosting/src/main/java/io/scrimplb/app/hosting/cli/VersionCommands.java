@@ -1,9 +1,9 @@
 package io.scrimplb.app.hosting.cli;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.api.DeployResources;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.api.Decision;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -81,8 +81,9 @@ record VersionCommands(CommandContext context) {
             if (action == RolloutAction.PROMOTE && !heldBack.isEmpty()) {
                 return heldBack.get(0);
             }
-            throw new CommandFailure("only one version of " + name
-                    + " is running; start another one and run 'scrimp deploy " + QuotedText.forShell(name) + " --to PORT'");
+            throw new CommandFailure(
+                    "only one version of " + name + " is running; start another one and run 'scrimp deploy "
+                            + QuotedText.forShell(name) + " --to PORT'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);

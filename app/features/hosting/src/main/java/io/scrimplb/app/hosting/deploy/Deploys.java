@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.deploy;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.hosting.deploy.SwitchDeploy.Kind;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -225,7 +225,8 @@ public final class Deploys implements Feature, MembershipEvents {
                     + (host.containers(name).isPresent()
                             ? " is served by containers"
                             : " is stopped and started through its systemd unit")
-                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + QuotedText.forShell(name)
+                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy "
+                    + QuotedText.forShell(name)
                     + (host.containers(name).isPresent() ? "" : " -- COMMAND"));
         }
         DeployRecord record = records.of(defined);

@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.deploy;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
@@ -225,7 +225,8 @@ final class SwitchDeploy implements Deploy {
             progress.warnOfUnreachable(usage);
             if (waits) {
                 progress.warn("this version gets no requests yet, because other machines serve an incompatible"
-                        + " version; deploy this version on those machines too, or run scrimp deploy --promote " + QuotedText.forShell(name)
+                        + " version; deploy this version on those machines too, or run scrimp deploy --promote "
+                        + QuotedText.forShell(name)
                         + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
@@ -279,7 +280,8 @@ final class SwitchDeploy implements Deploy {
                 State.DONE,
                 request.canary().isPresent()
                         ? target + " gets " + request.canary().getAsInt() + " % of the clients of " + name
-                                + "; keep both versions running until you run scrimp deploy --promote " + QuotedText.forShell(name)
+                                + "; keep both versions running until you run scrimp deploy --promote "
+                                + QuotedText.forShell(name)
                                 + " or scrimp deploy --rollback " + QuotedText.forShell(name)
                         : name + " is at " + target
                                 + (leaving.isEmpty() ? ", as before; there is nothing to stop" : " now; " + advice));

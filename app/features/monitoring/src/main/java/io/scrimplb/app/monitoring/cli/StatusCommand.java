@@ -85,8 +85,12 @@ public record StatusCommand(CommandContext context) {
             print(fleet, applications, sentence);
             printSection(
                     "CLOSED ROUTES",
-                    closed.stream().filter(ClosedRoute::holdsBack).map(ClosedRoute::description).toList(), MAX_ROWS);
-ClosedRoute.summarizeUnused(closed).ifPresent(line -> context.out().printf("%n%s%n", line));
+                    closed.stream()
+                            .filter(ClosedRoute::holdsBack)
+                            .map(ClosedRoute::description)
+                            .toList(),
+                    MAX_ROWS);
+            ClosedRoute.summarizeUnused(closed).ifPresent(line -> context.out().printf("%n%s%n", line));
             bans.ifPresent(this::printBans);
 
         } else {

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.cli;
 
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
@@ -125,7 +125,8 @@ final class StatusSummary {
         return closed.isEmpty()
                 ? Optional.empty()
                 : Optional.of((closed.size() == 1 ? closed.get(0) + " is" : closed.size() + " applications are")
-                        + " closed for maintenance. To end it, run 'scrimp maintenance " + QuotedText.forShell(closed.get(0)) + " off'");
+                        + " closed for maintenance. To end it, run 'scrimp maintenance "
+                        + QuotedText.forShell(closed.get(0)) + " off'");
     }
 
     /** Formats the number of members with a role, such as "2 backends". */

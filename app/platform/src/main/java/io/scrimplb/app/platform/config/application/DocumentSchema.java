@@ -99,8 +99,12 @@ public final class DocumentSchema {
     private DocumentSchema() {}
 
     private static ObjectType application() {
-        List<Key<?>> keys =
-                new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS, FilterSchema.REPLACE, FilterSchema.REPLACED_HASHES));
+        List<Key<?>> keys = new ArrayList<>(List.of(
+                MAINTENANCE,
+                ENDPOINTS,
+                FilterSchema.REMOVE_FILTERS,
+                FilterSchema.REPLACE,
+                FilterSchema.REPLACED_HASHES));
         keys.addAll(SettingsSchema.OWN);
         return new ObjectType(false, keys);
     }

@@ -115,7 +115,10 @@ public final class ApplicationDefaults {
     /** See {@link EverydayAccess#ignoredKeys}. */
     public List<String> ignoredAccessKeys(Application application) {
         SettingsDocument override = override(application);
-return override.replaced().isEmpty() ? List.of() : EverydayAccess.ignoredKeys(override.withoutRemoved(application.options().settings()), override);
+        return override.replaced().isEmpty()
+                ? List.of()
+                : EverydayAccess.ignoredKeys(
+                        override.withoutRemoved(application.options().settings()), override);
     }
 
     /** Returns whether an override tries to replace an application's last protection by nothing. */

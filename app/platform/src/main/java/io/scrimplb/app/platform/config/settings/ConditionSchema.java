@@ -52,8 +52,7 @@ public final class ConditionSchema {
         if (text.matches("\\*|(?:\\*[ -~&&[^*]]{1,1022}\\*?|(?![*~^ ])[ -~]{1,1024})(?<! )")) {
             return text;
         }
-        throw new BadValueException(
-                "must be an exact value, or have * at one or both ends as in *bot*");
+        throw new BadValueException("must be an exact value, or have * at one or both ends as in *bot*");
     });
 
     private static final Key<List<String>> DOMAINS =

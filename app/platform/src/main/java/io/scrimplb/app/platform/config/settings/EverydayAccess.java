@@ -1,8 +1,5 @@
 package io.scrimplb.app.platform.config.settings;
 
-import java.util.ArrayList;
-import java.util.TreeMap;
-import java.util.Map;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -10,7 +7,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * An application's {@code password}, {@code login} and {@code allow}, as the console and {@code scrimp add} edit them.
@@ -48,46 +48,49 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
      * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or it
      * has changed since it was replaced, and lacks a value that is in force.
      */
-static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
-EverydayAccess access = of(definition, override);
-List<String> ignored = new ArrayList<>();
-for (String key : override.replaced()) {
-String hash = hashOf(definition, key);
-boolean changed = !hash.isEmpty() && !hash.equals(override.replacedHashes().get(key));
-if (hasMore(access.defined, access.inForce, key) || (changed && hasMore(access.inForce, access.defined, key))) {
-ignored.add(key);
-}
-}
-return ignored;
-}
+    static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
+        EverydayAccess access = of(definition, override);
+        List<String> ignored = new ArrayList<>();
+        for (String key : override.replaced()) {
+            String hash = hashOf(definition, key);
+            boolean changed =
+                    !hash.isEmpty() && !hash.equals(override.replacedHashes().get(key));
+            if (hasMore(access.defined, access.inForce, key)
+                    || (changed && hasMore(access.inForce, access.defined, key))) {
+                ignored.add(key);
+            }
+        }
+        return ignored;
+    }
 
     /**
      * Returns the {@link SettingsDocument#replacedHashes} to save with an edited override. A hash is renewed only if the
      * edit takes something out of that key, because any other edit leaves a removed user's access as it is.
      */
-public static Map<String, String> replacedHashes(SettingsLayer definition, SettingsDocument before, SettingsDocument edited) {
-Map<String, String> hashes = new TreeMap<>(before.replacedHashes());
-hashes.putAll(edited.replacedHashes());
-hashes.keySet().retainAll(edited.replaced());
-for (String key : edited.replaced()) {
-String hash = hashOf(definition, key);
-boolean isNew = !before.replaced().contains(key) && !hashes.containsKey(key);
-boolean renews = isNew || hasMore(keys(before.layer()), keys(edited.layer()), key);
-if (renews && !hash.isEmpty()) {
-hashes.put(key, hash);
-}
-}
-return hashes;
-}
+    public static Map<String, String> replacedHashes(
+            SettingsLayer definition, SettingsDocument before, SettingsDocument edited) {
+        Map<String, String> hashes = new TreeMap<>(before.replacedHashes());
+        hashes.putAll(edited.replacedHashes());
+        hashes.keySet().retainAll(edited.replaced());
+        for (String key : edited.replaced()) {
+            String hash = hashOf(definition, key);
+            boolean isNew = !before.replaced().contains(key) && !hashes.containsKey(key);
+            boolean renews = isNew || hasMore(keys(before.layer()), keys(edited.layer()), key);
+            if (renews && !hash.isEmpty()) {
+                hashes.put(key, hash);
+            }
+        }
+        return hashes;
+    }
 
-private static String hashOf(SettingsLayer layer, String key) {
-return layer.withFilters(filter -> keyOf(filter).equals(key)).accessHash();
-}
+    private static String hashOf(SettingsLayer layer, String key) {
+        return layer.withFilters(filter -> keyOf(filter).equals(key)).accessHash();
+    }
 
-/** Returns whether {@code first} has a value for the key that {@code second} lacks. */
-private static boolean hasMore(ObjectNode first, ObjectNode second, String key) {
-return first.has(key) && !values(second.path(key)).containsAll(values(first.path(key)));
-}
+    /** Returns whether {@code first} has a value for the key that {@code second} lacks. */
+    private static boolean hasMore(ObjectNode first, ObjectNode second, String key) {
+        return first.has(key) && !values(second.path(key)).containsAll(values(first.path(key)));
+    }
 
     private static List<JsonNode> values(JsonNode value) {
         return value.isArray() ? value.valueStream().toList() : List.of(value);

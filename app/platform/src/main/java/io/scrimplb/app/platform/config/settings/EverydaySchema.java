@@ -74,7 +74,8 @@ public final class EverydaySchema {
     private static final Key<List<Map.Entry<String, String>>> HEADER_LINES = Key.of(
                     "header",
                     new ListType<>("\"NAME: VALUE\"", HEADER_LINE),
-                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\". Operators can read the values with 'scrimp show' and in the console.").masked();
+                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\". Operators can read the values with 'scrimp show' and in the console.")
+            .masked();
 
     static final EverydayKey PASSWORD = translated(
             USERS,
@@ -237,12 +238,13 @@ public final class EverydaySchema {
     }
 
     /** Masks all of a secret everyday setting. An operator sees a part of it, such as the values of most headers. */
-public static EffectiveValue forViewer(EffectiveValue value) {
-boolean secret = FilterSchema.EVERYDAY.stream().anyMatch(everyday -> everyday.key().secret() && everyday.name().equals(value.path()));
-return secret ? new EffectiveValue(value.path(), QuotedText.MASK, value.origin()) : value;
-}
+    public static EffectiveValue forViewer(EffectiveValue value) {
+        boolean secret = FilterSchema.EVERYDAY.stream()
+                .anyMatch(everyday -> everyday.key().secret() && everyday.name().equals(value.path()));
+        return secret ? new EffectiveValue(value.path(), QuotedText.MASK, value.origin()) : value;
+    }
 
-/** Returns the everyday key that is equivalent to an entry of {@code filters}, if there is one. */
+    /** Returns the everyday key that is equivalent to an entry of {@code filters}, if there is one. */
     public static Optional<String> keyFor(JsonNode entry) {
         return describe(entry, ValueOrigin.DEFAULT).map(EffectiveValue::path);
     }

@@ -62,7 +62,7 @@ public final class FilterSchema {
     });
 
     /** Error messages never quote the value, because it may be a secret, and viewers can read them. */
-static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
+    static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
         if (HEADER_VALUE.matcher(text).matches()) {
             try {
                 ValueTemplate.parse(text);
@@ -71,8 +71,7 @@ static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
             }
             return text;
         }
-        throw new BadValueException(
-                "must be 1 to 4096 printable ASCII characters without leading or trailing spaces");
+        throw new BadValueException("must be 1 to 4096 printable ASCII characters without leading or trailing spaces");
     });
 
     /**
@@ -276,10 +275,11 @@ static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
             "Keys of the application's definition that this document replaces instead of adding to them.");
 
     public static final Key<Map<String, String>> REPLACED_HASHES = Key.of(
-"replaced-hashes", new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
-"Written by the load balancer, so that it notices when the definition changes a replaced key.");
+            "replaced-hashes",
+            new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
+            "Written by the load balancer, so that it notices when the definition changes a replaced key.");
 
-private FilterSchema() {}
+    private FilterSchema() {}
 
     /** Returns the filters defined by one entry of {@link #FILTERS}. */
     public static List<FilterSpec> filters(Values entry) {

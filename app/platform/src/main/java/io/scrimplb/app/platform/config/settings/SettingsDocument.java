@@ -1,11 +1,11 @@
 package io.scrimplb.app.platform.config.settings;
 
-import java.util.Map;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ProblemList;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -20,8 +20,13 @@ import java.util.stream.Stream;
  *     so the affected applications must not be served
  */
 public record SettingsDocument(
-        SettingsLayer layer, List<String> removedFilters, List<String> replaced, Map<String, String> replacedHashes, boolean complete) {
-    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), List.of(), Map.of(), true);
+        SettingsLayer layer,
+        List<String> removedFilters,
+        List<String> replaced,
+        Map<String, String> replacedHashes,
+        boolean complete) {
+    public static final SettingsDocument NONE =
+            new SettingsDocument(SettingsLayer.NONE, List.of(), List.of(), Map.of(), true);
 
     /**
      * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code

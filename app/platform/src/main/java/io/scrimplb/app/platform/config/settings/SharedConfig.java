@@ -91,7 +91,8 @@ public record SharedConfig(
         Map<String, ApplicationOverride> all = new HashMap<>(applications);
         applications.forEach((name, override) -> {
             if (name.contains("@") && override.settings().hasFilters()) {
-                var incomplete = new SettingsDocument(override.settings().layer(), List.of(), List.of(), Map.of(), false);
+                var incomplete =
+                        new SettingsDocument(override.settings().layer(), List.of(), List.of(), Map.of(), false);
                 all.put(
                         name.substring(0, name.indexOf('@')),
                         new ApplicationOverride(incomplete, Optional.empty(), Map.of()));

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,8 +24,8 @@ import java.util.stream.Stream;
  */
 public final class ChangedSecrets {
     /** A key such as {@code cluster-secret} or {@code SCRIMP_ADMIN_TOKEN_FILE}, and its value. */
-    private static final Pattern SETTING = Pattern.compile(
-            "(?im)(?<![\\w-])([\\w-]*(?:secret|token)(?:_file)?)[\"']? *[:=]\\s*[\"']?([^\"'\\r\\n]*)");
+    private static final Pattern SETTING =
+            Pattern.compile("(?im)(?<![\\w-])([\\w-]*(?:secret|token)(?:_file)?)[\"']? *[:=]\\s*[\"']?([^\"'\\r\\n]*)");
 
     private static final Pattern COMMENT = Pattern.compile("(?m)(?:^|[ \\t])(?:#|//).*");
 
@@ -34,8 +33,8 @@ public final class ChangedSecrets {
     private static final Pattern SECRET_FILE = Pattern.compile("(?i).*(?:secret|token)(?:\\.txt|\\.key)?");
 
     /** The directories that nobody edits by hand. A restore keeps the rotations that it finds there. */
-    private static final Pattern MAINTAINED = Pattern.compile(
-            "(?:.*/)?(?:(?:backend-)?credentials|" + SavedStates.DIRECTORY + "|" + Pattern.quote(Backup.KEPT) + "[^/]*)/.*");
+    private static final Pattern MAINTAINED = Pattern.compile("(?:.*/)?(?:(?:backend-)?credentials|"
+            + SavedStates.DIRECTORY + "|" + Pattern.quote(Backup.KEPT) + "[^/]*)/.*");
 
     /** Maximum size of a file that is compared. */
     private static final int MAX_BYTES = 1 << 20;
@@ -52,7 +51,8 @@ public final class ChangedSecrets {
         if (!Files.exists(step.target())) {
             return List.of();
         }
-        Map<String, Backup.Item> saved = step.place().items().stream().collect(Collectors.toMap(Backup.Item::name, item -> item));
+        Map<String, Backup.Item> saved =
+                step.place().items().stream().collect(Collectors.toMap(Backup.Item::name, item -> item));
         Path root = Backup.checked(step.target()).toRealPath();
         Path top = Files.isDirectory(root) ? root : Objects.requireNonNull(root.getParent());
         List<String> places = new ArrayList<>();
@@ -77,8 +77,10 @@ public final class ChangedSecrets {
         if (SECRET_FILE.matcher(file.toString()).matches()) {
             return Set.of(new Secret(file.toString(), text.strip()));
         }
-        return SETTING.matcher(COMMENT.matcher(text).replaceAll("")).results()
-                .map(setting -> new Secret(setting.group(1) + " in " + file, setting.group(2).strip()))
+        return SETTING.matcher(COMMENT.matcher(text).replaceAll(""))
+                .results()
+                .map(setting -> new Secret(
+                        setting.group(1) + " in " + file, setting.group(2).strip()))
                 .collect(Collectors.toSet());
     }
 
