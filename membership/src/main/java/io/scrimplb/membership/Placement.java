@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param number the number of the inquiry
  * @param urls the URLs at which the application is served. For {@link Inquiry.Question#ADDING}, those that it would be the
- *     first to protect
+ *     first to protect. For a pattern of closed routes, those that it skips
  * @param notes one-line notes for the user, including any reasons for a rejection
  * @param localHttps whether a local name, such as {@code nas.lan}, is served over HTTPS
  */

@@ -63,7 +63,7 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
             throws StoreException {
         Edit edit = new Edit(
                 key,
-                content,
+                content.map(text -> rules.completed(key, text)),
                 expected,
                 request.caller().name(),
                 request.parameter("comment").orElse(""));

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -37,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -237,7 +239,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (invalid != null && !atSocket) {
             throw new RefusedException(invalid.path()
                     + " contains an error; to correct the file, run this on the application's machine: scrimp edit "
-                    + name);
+                    + QuotedText.forShell(name));
         }
         if (invalid != null && invalid.text().isEmpty()) {
             throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
@@ -316,14 +318,15 @@ public final class ApplicationChanges implements MembershipEvents {
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
         if (file.endpoints(name).isEmpty()) {
             throw new RefusedException(
-                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + name);
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit "
+                            + QuotedText.forShell(name));
         }
         return file;
     }
 
     private static RefusedException uneditable(String name, UneditableException cause) {
         return new RefusedException("the application's file cannot be changed automatically, because "
-                + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
+                + cause.getMessage() + "; make the change yourself with: scrimp edit " + QuotedText.forShell(name));
     }
 
     private static Change checked(Change change) {
@@ -635,14 +638,42 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Reopens the closed routes of a host or a URL.
+     * Reopens the closed routes of a host, a pattern or a URL.
      *
      * @param dryRun whether only to tell what would happen
-     * @return one line for each route, which says what becomes public
+     * @return lines of text that say what becomes public
      */
     public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
-        return askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+        Optional<String> skipped = Inquiry.isPattern(hostOrUrl) ? describeSkipped(hostOrUrl) : Optional.empty();
+        List<String> notes = askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
                 .notes();
+        if (notes.isEmpty() && skipped.isPresent()) {
+            throw new RefusedException("nothing was reopened. " + skipped.get());
+        }
+        return Stream.concat(notes.stream(), skipped.stream()).toList();
+    }
+
+    /**
+     * Names the routes that a pattern skips, if there are any.
+     *
+     * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
+     */
+    private Optional<String> describeSkipped(String pattern) throws RefusedException {
+        List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream()
+                .map(Placement::urls)
+                .distinct()
+                .toList();
+        String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+        if (lists.size() > 1) {
+            throw new RefusedException(
+                    "nothing was reopened, because the load balancers differ in which of these routes"
+                            + " an application would then serve: " + routes
+                            + ". Reopen them by their URLs, or use a narrower pattern");
+        }
+        return routes.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Skipped, because an application would then serve them: " + routes
+                        + ". Reopen these by their URLs.");
     }
 
     /**
@@ -650,6 +681,13 @@ public final class ApplicationChanges implements MembershipEvents {
      * and would guard its routes again.
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
+        return Collections.max(
+                askEach(question, subject),
+                Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
+                        .thenComparing(answer -> answer.notes().size()));
+    }
+
+    private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
         TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -670,10 +708,10 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             received.putAll(collect(awaited, ASK_AGAIN.after(round)));
         }
-        return received.values().stream()
-                .max(Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
-                        .thenComparing(answer -> answer.notes().size()))
-                .orElseThrow(() -> new RefusedException(NO_ANSWER));
+        if (received.isEmpty()) {
+            throw new RefusedException(NO_ANSWER);
+        }
+        return List.copyOf(received.values());
     }
 
     /** Returns the first answer to each of the numbered inquiries that is answered in time. */

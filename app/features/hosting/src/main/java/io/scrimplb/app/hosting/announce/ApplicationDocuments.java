@@ -5,6 +5,7 @@ import io.scrimplb.app.hosting.announce.ApplicationChanges.Change;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
@@ -83,7 +84,7 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         Optional<ApplicationFile> other = changes.file(name);
         if (other.isPresent()) {
             throw new RefusedException("it is also defined in " + other.get().path()
-                    + "; to use only that file, run: scrimp remove " + name);
+                    + "; to use only that file, run: scrimp remove " + QuotedText.forShell(name));
         }
         Change move = changes.plan(ApplicationFlag.parseChange(name), content);
         if (ContainerBridges.IS_BRIDGED) {
