@@ -1,49 +1,35 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
-import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
-import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.Worker;
-import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.io.Json;
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Provides the state of the whole cluster by merging the responses of all load balancers. A query takes less than a
  * second, and its result lists any load balancers that did not respond. Results are cached for half a second.
- * Thread-safe.
+ * {@link FleetQueries} defines the content of each part. Thread-safe.
  */
 public final class FleetView implements Feature {
     /** How long to wait for responses from other load balancers. The goal is to load a console page within a second. */
@@ -56,19 +42,11 @@ public final class FleetView implements Feature {
     /** Maximum number of cached queries. */
     private static final int MAX_CACHED = 64;
 
+    /** Stands for the member ID of this load balancer, which has none until it has joined. */
+    private static final String SELF = "";
+
     /** Tells when the load balancers were asked, and which of them responded. */
     private record Coverage(Instant at, Set<String> answered, List<String> unanswered) {}
-
-    /** @param share the load balancer's part of all requests, from 0 to 1 */
-    private record BalancerEntry(
-            String name,
-            String id,
-            String address,
-            String state,
-            boolean self,
-            boolean answered,
-            @JsonUnwrapped Optional<ProcessEntry> process,
-            Optional<Double> share) {}
 
     /**
      * The cached result of one query. Concurrent identical queries wait on this entry's lock and share the result. The
@@ -80,12 +58,10 @@ public final class FleetView implements Feature {
     }
 
     private final LocalReport local;
-    private final TrafficHistory history;
     private final Peers peers;
     private final Duration limit;
-    private final BooleanSupplier sendsAlerts;
     private final Worker worker = Worker.named("fleet");
-    private final UsageReports usage;
+    private final FleetQueries queries;
     private final EventLog events;
     /** Ordered by the time of the last use. */
     private final Map<String, CacheEntry> cache = new LinkedHashMap<>(MAX_CACHED, 1, true);
@@ -108,47 +84,28 @@ public final class FleetView implements Feature {
             BooleanSupplier sendsAlerts) {
         this.local = local;
         this.events = events;
-        this.usage = new UsageReports(local, history, events);
-        this.history = history;
+        this.queries = new FleetQueries(local, events, history, peers, sendsAlerts);
         this.peers = peers;
         this.limit = limit;
-        this.sendsAlerts = sendsAlerts;
-    }
-
-    private ArrayNode readLocal(FleetPart part, String argument) {
-        return switch (part) {
-            case APPLICATIONS -> Entries.write(local.applications(argument));
-            case LOAD_BALANCERS, MEMBERS, LISTENERS, SEEDS, PROBLEMS, MACHINES ->
-                Entries.write(Stream.of(local.balancerStatus(sendsAlerts.getAsBoolean())));
-            case ROUTES -> Entries.write(local.routes(argument));
-            case CERTIFICATES -> Entries.write(local.certificates());
-            case EVENTS -> events.since(Json.read(argument, EventQuery.class));
-            case REQUESTS -> Entries.write(local.requests(argument));
-            case LOG -> Entries.write(local.log(Json.read(argument, LogQuery.class)));
-            case HISTORY -> Entries.write(history.read(Json.read(argument, HistoryQuery.class)).stream());
-            case OVERVIEW -> usage.overview(Json.read(argument, OverviewQuery.class));
-            case USAGE -> usage.days(argument);
-        };
     }
 
     @Override
     public void open(FeatureContext context) {
-        peers.answer(FleetRequest.QUESTION, worker, (from, request) -> readLocal(request.part(), request.argument()));
+        peers.answer(FleetRequest.QUESTION, worker, (from, request) -> queries.answer(request));
     }
 
     /**
      * Queries all load balancers that are believed to be up. Returns the responses keyed by member ID. The key of the
-     * local response is the empty string.
+     * local response is {@link #SELF}.
      */
-    private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
+    private Map<String, ArrayNode> askAll(FleetRequest request) {
         // Run the timeout on a separate thread, because the main worker may be busy computing a response for another
         // load balancer.
         try (Worker timers = Worker.named("fleet-ask")) {
-            var remote =
-                    peers.ask(FleetRequest.QUESTION, alivePeers(), new FleetRequest(part, argument), limit, timers);
+            var remote = peers.ask(FleetRequest.QUESTION, alivePeers(), request, limit, timers);
             Map<String, ArrayNode> answers = new HashMap<>();
             try {
-                answers.put("", readLocal(part, argument));
+                answers.put(SELF, queries.answer(request));
                 answers.putAll(remote.join());
             } finally {
                 remote.cancel(false);
@@ -173,7 +130,7 @@ public final class FleetView implements Feature {
                     Collections.max(List.of(limit, BACKGROUND_LIMIT)),
                     timers);
             Map<String, ProblemReport> reports = new HashMap<>();
-            statuses(answers.join()).forEach((id, status) -> reports.put(id, status.problems()));
+            FleetAnswers.statuses(answers.join()).forEach((id, status) -> reports.put(id, status.problems()));
             return reports;
         }
     }
@@ -190,7 +147,7 @@ public final class FleetView implements Feature {
         synchronized (cached) {
             ObjectNode answer = cached.answer.get();
             if (answer == null || local.nanoTime() - cached.takenNanos > CACHE_NANOS) {
-                answer = query(part, argument);
+                answer = query(new FleetRequest(part, argument));
                 cached.answer = new WeakReference<>(answer);
                 cached.takenNanos = local.nanoTime();
             }
@@ -228,14 +185,10 @@ public final class FleetView implements Feature {
         }
     }
 
-    private ObjectNode query(FleetPart part, String argument) {
+    private ObjectNode query(FleetRequest request) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         List<Member> members = peers.view().map(PeerView::others).orElse(List.of());
-        Map<String, ArrayNode> answers = askAll(
-                part,
-                part == FleetPart.EVENTS
-                        ? Json.text(EventMerge.widened(Json.read(argument, EventQuery.class)))
-                        : argument);
+        Map<String, ArrayNode> answers = askAll(FleetQueries.widened(request));
 
         List<Member> silent = members.stream()
                 .filter(member -> !answers.containsKey(member.id()))
@@ -243,10 +196,10 @@ public final class FleetView implements Feature {
         Map<String, String> names = names(members);
         // Put the local response first, so that its text values take precedence when the responses are merged.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
-        byName.put(names.getOrDefault("", "this"), answers.get(""));
+        byName.put(names.getOrDefault(SELF, "this"), answers.get(SELF));
         Map<String, ArrayNode> others = new TreeMap<>();
         answers.forEach((id, entries) -> {
-            if (!id.isEmpty()) {
+            if (!id.equals(SELF)) {
                 others.put(names.getOrDefault(id, id), entries);
             }
         });
@@ -256,131 +209,20 @@ public final class FleetView implements Feature {
                 .sorted()
                 .toList();
         ObjectNode merged = Json.tree(new Coverage(now, byName.keySet(), unanswered));
-        ArrayNode list = merged.putArray(part.label());
-        switch (part) {
-            case APPLICATIONS -> list.addAll(Entries.write(ApplicationMerge.merge(byName)));
-            case LOAD_BALANCERS -> loadBalancers(byName, list);
-            case EVENTS ->
-                list.addAll(Entries.write(EventMerge.merge(byName, Json.read(argument, EventQuery.class)).stream()));
-            case REQUESTS -> mergeRequests(byName, LocalReport.MAX_REQUESTS, list);
-            case LOG ->
-                mergeRequests(byName, Json.read(argument, LogQuery.class).limit(), list);
-            case HISTORY -> list.add(Json.tree(HistoryMerge.merge(Json.read(argument, HistoryQuery.class), byName)));
-            case OVERVIEW -> UsageReports.mergeOverview(Json.read(argument, OverviewQuery.class), byName, list);
-            case USAGE -> usage.mergeDays(byName, list);
-            case PROBLEMS ->
-                list.addAll(Entries.write(ProblemMerge.merge(statuses(byName), clusterProblems(byName, silent))));
-            case MEMBERS -> mergeDistinct(select(byName, status -> status.members().stream()), list);
-            case LISTENERS -> mergeDistinct(select(byName, status -> status.listeners().stream()), list);
-            case SEEDS -> mergeDistinct(select(byName, status -> status.seeds().stream()), list);
-            case MACHINES -> mergeDistinct(select(byName, status -> Stream.of(status.host())), list);
-            case ROUTES, CERTIFICATES -> mergeDistinct(byName, list);
-        }
+        merged.set(request.part().label(), queries.merge(request, new FleetAnswers(byName, silent)));
         return merged;
     }
 
-    private static Map<String, BalancerStatus> statuses(Map<String, ArrayNode> answers) {
-        Map<String, BalancerStatus> statuses = new LinkedHashMap<>();
-        answers.forEach((balancer, answer) ->
-                Entries.read(answer, BalancerStatus.class).forEach(status -> statuses.put(balancer, status)));
-        return statuses;
-    }
-
-    private static Map<String, ArrayNode> select(
-            Map<String, ArrayNode> answers, Function<BalancerStatus, Stream<? extends Record>> part) {
-        Map<String, ArrayNode> selected = new LinkedHashMap<>();
-        statuses(answers).forEach((name, status) -> selected.put(name, Entries.write(part.apply(status))));
-        return selected;
-    }
-
-    /** Returns the problems that no load balancer can detect about itself. */
-    private List<Problem> clusterProblems(Map<String, ArrayNode> byName, List<Member> silent) {
-        Map<String, String> names = peers.view().map(PeerView::displayNames).orElse(Map.of());
-        Map<String, List<ListenerStatus.Entry>> listeners = new TreeMap<>();
-        statuses(byName)
-                .forEach((name, status) ->
-                        listeners.put(names.getOrDefault(status.host().id(), name), status.listeners()));
-        List<Problem> problems = new ArrayList<>(ProblemMerge.missingHttps(listeners));
-        for (Member member : silent) {
-            problems.add(MonitoringProblem.BALANCER_STATUS_MISSING
-                    .about(member.name())
-                    .withArgument(Problem.NAME, names.getOrDefault(member.id(), member.name())));
-        }
-        return problems;
-    }
-
-    /** Returns the load balancer names, keyed by member ID. The local load balancer has the empty key. */
+    /** Returns the load balancer names, keyed by member ID. The local load balancer has the key {@link #SELF}. */
     private Map<String, String> names(List<Member> others) {
         Map<String, String> names = new HashMap<>();
         for (Member other : others) {
             names.put(other.id(), other.name());
         }
         for (MemberStatus member : local.recentStatus().members()) {
-            names.put(member.self() ? "" : member.id(), member.handle());
+            names.put(member.self() ? SELF : member.id(), member.handle());
         }
         return names;
-    }
-
-    /**
-     * Adds the entries of all load balancers to {@code list}, without duplicates. Entries that differ only in their
-     * {@code since} time count as duplicates, and the earliest time is kept. Each entry names the load balancers that
-     * reported it.
-     */
-    private static void mergeDistinct(Map<String, ArrayNode> byName, ArrayNode list) {
-        Map<JsonNode, ObjectNode> merged = new LinkedHashMap<>();
-        byName.forEach((name, entries) -> {
-            for (JsonNode node : entries) {
-                if (node instanceof ObjectNode entry) {
-                    JsonNode since = entry.path("since");
-                    ObjectNode key = entry.deepCopy().without("since");
-                    ObjectNode first = merged.putIfAbsent(key, entry);
-                    ObjectNode shown = first == null ? entry : first;
-                    if (since.asText().compareTo(shown.path("since").asText()) < 0) {
-                        shown.set("since", since);
-                    }
-                    shown.withArray(Entries.SEEN_BY).add(name);
-                }
-            }
-        });
-        merged.values().forEach(list::add);
-    }
-
-    /** Merges the request lists, newest first, up to {@code limit} entries. */
-    private static void mergeRequests(Map<String, ArrayNode> byName, int limit, ArrayNode list) {
-        List<ObjectNode> all = new ArrayList<>();
-        byName.forEach((name, entries) -> entries.forEach(entry -> {
-            if (entry instanceof ObjectNode request) {
-                all.add(request.put("load-balancer", name));
-            }
-        }));
-        all.sort(Comparator.comparing(
-                        (ObjectNode request) -> request.path("time").asText())
-                .reversed());
-        all.stream().limit(limit).forEach(list::add);
-    }
-
-    /** Adds an entry for each load balancer in the cluster, including any that did not respond. */
-    private void loadBalancers(Map<String, ArrayNode> byName, ArrayNode list) {
-        Map<String, ProcessEntry> processes = new HashMap<>();
-        statuses(byName).forEach((name, status) -> processes.put(name, status.process()));
-        double all = processes.values().stream()
-                .mapToDouble(process -> process.figures().requestsPerSecond())
-                .sum();
-        List<MemberStatus> members = new ArrayList<>(local.status().members());
-        members.removeIf(member -> !member.isJoinedLoadBalancer());
-        for (MemberStatus member : members) {
-            Optional<ProcessEntry> process = Optional.ofNullable(processes.get(member.handle()));
-            list.add(Json.tree(new BalancerEntry(
-                    member.handle(),
-                    member.id(),
-                    AddressText.of(member.address()),
-                    member.condition().label(),
-                    member.self(),
-                    byName.containsKey(member.handle()),
-                    process.map(ProcessEntry::forClient),
-                    process.map(entry ->
-                            all == 0 ? 0 : TrafficStats.rounded(entry.figures().requestsPerSecond() / all)))));
-        }
     }
 
     @Override

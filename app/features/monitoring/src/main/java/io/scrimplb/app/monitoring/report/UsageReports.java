@@ -107,8 +107,8 @@ record UsageReports(LocalReport local, TrafficHistory history, EventLog events) 
         return reports.stream().map(time).flatMap(Optional::stream).max(Comparator.naturalOrder());
     }
 
-    /** @param list receives the result: one summary entry, and then the applications sorted by name */
-    static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
+    /** Returns one summary entry, and then the applications sorted by name. */
+    static ArrayNode mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName) {
         List<JsonNode> summaries = new ArrayList<>();
         Map<String, List<JsonNode>> byApplication = new HashMap<>();
         byName.values().forEach(entries -> {
@@ -120,8 +120,8 @@ record UsageReports(LocalReport local, TrafficHistory history, EventLog events) 
         List<Report> all = Entries.read(summaries, Report.class);
         var totals = new Totals(
                 sum(mergeSteps(all, query.span())), TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class)));
-        list.add(Json.tree(new Summary(totals, latest(all, Report::changed))));
-        list.addAll(Entries.write(ApplicationMerge.merge(byName).map(application -> {
+        ArrayNode list = Json.array().add(Json.tree(new Summary(totals, latest(all, Report::changed))));
+        return list.addAll(Entries.write(ApplicationMerge.merge(byName).map(application -> {
             List<Report> reports =
                     Entries.read(byApplication.getOrDefault(application.name(), List.of()), Report.class);
             List<Optional<Usage>> steps = mergeSteps(reports, query.span());
@@ -131,16 +131,18 @@ record UsageReports(LocalReport local, TrafficHistory history, EventLog events) 
         })));
     }
 
-    /** @param list receives one entry per day, oldest first */
-    void mergeDays(Map<String, ArrayNode> byName, ArrayNode list) {
+    /** Returns one entry per day, oldest first. */
+    ArrayNode mergeDays(Map<String, ArrayNode> byName) {
         List<Report> reports = byName.values().stream()
                 .flatMap(entries -> Entries.read(entries, Report.class).stream())
                 .toList();
         List<Optional<Usage>> days = mergeSteps(reports, HistorySpan.MONTH);
         long first = HistorySpan.MONTH.usageStepAt(history.clock().millis()) - days.size() + 1;
+        ArrayNode list = Json.array();
         for (int i = 0; i < days.size(); i++) {
             list.add(Json.tree(new Day(
                     LocalDate.ofEpochDay(first + i).toString(), days.get(i).map(Usage::shown))));
         }
+        return list;
     }
 }
