@@ -1,24 +1,19 @@
 package io.scrimplb.app.platform.peers;
 
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
+import static io.scrimplb.app.platform.peers.KnownBalancers.address;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.peers.RosterMessage.Entry;
 import io.scrimplb.app.platform.peers.RosterMessage.State;
-import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -34,6 +28,9 @@ import java.util.stream.Stream;
  * Tracks all known load balancers, both current cluster members and absent members that may return. Majorities are
  * calculated over this set. Load balancers exchange their rosters and persist them across restarts. Thread-safe; only
  * {@link #open} and {@link #close} block.
+ *
+ * <p>This class does the saving, sending and expiring. The rules are in {@link KnownBalancers}. The same messages also
+ * feed {@link PeerClocks} and {@link DrainingProcesses}.
  */
 public final class Roster implements AutoCloseable {
     /** The name of the saved roster. Every load balancer that has run in its present cluster has this file. */
@@ -49,13 +46,8 @@ public final class Roster implements AutoCloseable {
     static final Duration MAX_STOPPED = Duration.ofHours(1);
 
     /**
-     * Maximum number of entries. Above the limit, entries in the state {@code FORGOTTEN} are evicted first, followed by
-     * those in the state {@code STOPPED}.
-     */
-    static final int MAX_ENTRIES = 50;
-
-    /**
-     * Defines how load balancers exchange their lists of known peers. These messages also reveal wrong clocks, so they are sent even when no list has changed.
+     * Defines how load balancers exchange their lists of known peers. These messages also reveal wrong clocks, so they are
+     * sent even when no list has changed.
      */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
@@ -67,29 +59,18 @@ public final class Roster implements AutoCloseable {
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
-    /** Smaller differences between clocks are harmless, and may be mere network delay. */
-    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
-
-    private record Finishing(String name, String address, BooleanSupplier runs) {}
-
     private final Peers peers;
     private final TableExchange<RosterMessage> exchange;
     private final SavedState file;
     private final Worker worker;
     private final InstantSource clock;
+    private final DrainingProcesses draining;
 
-    // Guarded by this. The keys are cluster addresses.
-    private final Map<String, Entry> entries = new TreeMap<>();
+    // Guarded by this.
+    private final KnownBalancers known = new KnownBalancers();
+    private final PeerClocks clocks = new PeerClocks();
     private final Map<Entry, Worker.Scheduled> expiries = new HashMap<>();
-    private final Map<String, Duration> clocksAhead = new TreeMap<>();
-
-    /** Processes that have left the cluster and may still have requests in flight, by id. */
-    private final Map<String, Finishing> finishing = new HashMap<>();
-
-    private Map<String, Member> present = Map.of();
-    private String self = "";
     private List<Entry> saved = List.of();
-    private boolean stopping;
     private BooleanSupplier missesSeed = () -> false;
     private Duration drainTime = Duration.ZERO;
 
@@ -100,6 +81,7 @@ public final class Roster implements AutoCloseable {
                 FILE, "after a restart, this load balancer will not know which other load balancers are absent");
         this.worker = worker;
         this.clock = clock;
+        this.draining = new DrainingProcesses(worker);
     }
 
     /** Loads the saved roster and starts tracking the cluster. */
@@ -117,19 +99,14 @@ public final class Roster implements AutoCloseable {
                 return false;
             }
             RosterMessage last = RosterMessage.CODEC.decoder().decode(text.get());
-            return last.entries().stream().anyMatch(entry -> isOther(entry, last.self()));
+            return last.entries().stream().anyMatch(entry -> KnownBalancers.isOther(entry, last.self()));
         } catch (IOException | RuntimeException reportedByOpen) {
             return true;
         }
     }
 
-    private static boolean isOther(Entry entry, String self) {
-        return entry.state() != State.FORGOTTEN && !entry.address().equals(self);
-    }
-
     private synchronized void restore(RosterMessage last) {
-        self = last.self();
-        last.entries().forEach(this::merge);
+        known.restore(last);
     }
 
     /**
@@ -158,74 +135,29 @@ public final class Roster implements AutoCloseable {
 
     /** Returns a warning for each load balancer in the cluster whose clock differs from ours by 5 seconds or more. */
     public synchronized List<Problem> clockProblems() {
-        List<Problem> problems = new ArrayList<>();
-        clocksAhead.forEach((address, ahead) -> {
-            Member peer = present.get(address);
-            if (peer != null && ahead.abs().compareTo(CLOCK_TOLERANCE) >= 0) {
-                problems.add(PlatformProblem.CLOCKS_DIFFER.about(
-                        displayName(peer.name(), address),
-                        arg("seconds", ahead.abs().toSeconds()),
-                        arg("direction", ahead.isNegative() ? "behind" : "ahead of")));
-            }
-        });
-        return problems;
+        return clocks.problems(known.presentNames());
     }
 
     private synchronized void viewChanged(PeerView view) {
-        String address = address(view.self());
-        if (!address.equals(self)) {
-            // This load balancer has a new address. Forget the entry for the old address, which would otherwise look
-            // like an absent peer.
-            change(entry -> entry.address().equals(self), State.FORGOTTEN);
-            self = address;
+        if (!address(view.self()).equals(known.self())) {
             // Force a save, so that the file records our new address. After a restart, we need that address to tell our
             // own entry from the entry of an absent peer.
             saved = List.of();
         }
-        present = new HashMap<>();
-        view.all().forEach(member -> present.put(address(member), member));
-        clocksAhead.keySet().retainAll(present.keySet());
-        view.joined().forEach(this::activate);
+        known.viewChanged(view);
+        clocks.retain(known.presentNames().keySet());
         // If a new member reuses a departed process's address and port, assume that the old process has exited.
-        view.joined()
-                .forEach(member ->
-                        finishing.values().removeIf(entry -> entry.address().equals(address(member))));
-        activate(view.self());
+        view.joined().forEach(member -> draining.removeAt(address(member)));
         publish();
-    }
-
-    private void activate(Member member) {
-        Entry known = entries.get(address(member));
-        if (known == null
-                || known.state() != State.ACTIVE
-                || !known.name().equals(RosterMessage.shown(member.name()))) {
-            State state = stopping && address(member).equals(self) ? State.STOPPED : State.ACTIVE;
-            merge(new Entry(address(member), member.name(), known == null ? 0 : known.incarnation() + 1, state));
-        }
     }
 
     private synchronized void received(Member from, RosterMessage message) {
-        clocksAhead.put(address(from), Duration.ofMillis(message.clockMillis() - clock.millis()));
-        message.entries().forEach(this::merge);
+        clocks.setAhead(address(from), Duration.ofMillis(message.clockMillis() - clock.millis()));
+        known.mergeAll(message.entries());
         if (message.drainMillis() > 0) {
-            markFinishing(
-                    from.id(),
-                    new Finishing(from.name(), address(from), () -> true),
-                    Duration.ofMillis(message.drainMillis()));
-        }
-        if (!stopping) {
-            Optional.ofNullable(present.get(self)).ifPresent(this::activate);
+            draining.addPeer(from, Duration.ofMillis(message.drainMillis()));
         }
         publish();
-    }
-
-    private void markFinishing(String id, Finishing process, Duration limit) {
-        finishing.put(id, process);
-        worker.after(limit, () -> {
-            synchronized (this) {
-                finishing.remove(id);
-            }
-        });
     }
 
     /**
@@ -235,40 +167,25 @@ public final class Roster implements AutoCloseable {
      * @param limit how long the old process may still have requests
      */
     public synchronized void replaced(BooleanSupplier runs, Duration limit) {
-        markFinishing("", new Finishing("the process before the last replacement", "", runs), limit);
-    }
-
-    private void merge(Entry entry) {
-        entries.merge(
-                entry.address(), entry, (known, other) -> Entry.PRECEDENCE.compare(known, other) < 0 ? other : known);
-        if (entries.size() > MAX_ENTRIES) {
-            entries.values().stream()
-                    .filter(this::isAbsent)
-                    .max(Comparator.comparing(Entry::state))
-                    .ifPresent(dropped -> entries.remove(dropped.address()));
-        }
-    }
-
-    private void change(Predicate<Entry> which, State state) {
-        entries.replaceAll((address, entry) -> which.test(entry) ? entry.in(state) : entry);
+        draining.addPredecessor(runs, limit);
     }
 
     /** Saves the roster and sends it to the other load balancers, if it has changed. */
     private void publish() {
         planExpiries();
-        List<Entry> now = List.copyOf(entries.values());
+        List<Entry> now = known.entries();
         if (!now.equals(saved)) {
             saved = now;
             RosterMessage state = message();
             var unused = file.save(() -> RosterMessage.CODEC.encoder().apply(state));
-            if (present.size() > 1) {
+            if (known.hasPresentPeer()) {
                 worker.execute(this::send);
             }
         }
     }
 
     private void planExpiries() {
-        List<Entry> away = absent();
+        List<Entry> away = known.absent();
         expiries.forEach((entry, expiry) -> {
             if (!away.contains(entry)) {
                 expiry.cancel();
@@ -286,58 +203,22 @@ public final class Roster implements AutoCloseable {
     }
 
     private synchronized RosterMessage message() {
-        return new RosterMessage(self, clock.millis(), drainTime.toMillis(), List.copyOf(entries.values()));
-    }
-
-    private static String address(Member member) {
-        return AddressText.of(member.address());
-    }
-
-    private boolean isAbsent(Entry entry) {
-        return !present.containsKey(entry.address()) && !entry.address().equals(self);
-    }
-
-    private List<Entry> absent() {
-        return entries.values().stream()
-                .filter(entry -> entry.state() != State.FORGOTTEN && isAbsent(entry))
-                .toList();
-    }
-
-    /** Returns the host name, followed by the address if another known load balancer has the same name. */
-    private String displayName(String name, String address) {
-        boolean shared = entries.values().stream()
-                .filter(entry -> entry.state() != State.FORGOTTEN || !isAbsent(entry))
-                .anyMatch(entry -> entry.name().equals(name) && !entry.address().equals(address));
-        return shared ? name + " (" + address + ")" : name;
-    }
-
-    private List<String> names(Predicate<Entry> which) {
-        return absent().stream()
-                .filter(which)
-                .map(entry -> displayName(entry.name(), entry.address()))
-                .sorted()
-                .toList();
+        return new RosterMessage(known.self(), clock.millis(), drainTime.toMillis(), known.entries());
     }
 
     /** Returns the sorted names of the load balancers in the cluster, including this one. */
     public synchronized List<String> present() {
-        return present.values().stream()
-                .map(member -> displayName(member.name(), address(member)))
-                .sorted()
-                .toList();
+        return known.presentNames().values().stream().sorted().toList();
     }
 
     /** Returns the sorted names of the known load balancers that are not in the cluster. */
     public synchronized List<String> away() {
-        return names(entry -> true);
+        return known.absentNames(entry -> true);
     }
 
     /** Returns the cluster addresses of the other known load balancers. */
     public synchronized List<String> otherAddresses() {
-        return entries.values().stream()
-                .filter(entry -> isOther(entry, self))
-                .map(Entry::address)
-                .toList();
+        return known.otherAddresses();
     }
 
     /**
@@ -345,7 +226,7 @@ public final class Roster implements AutoCloseable {
      * by a network partition and still be serving clients.
      */
     public synchronized List<String> unreachable() {
-        return names(entry -> entry.state() == State.ACTIVE);
+        return known.absentNames(entry -> entry.state() == State.ACTIVE);
     }
 
     /**
@@ -355,11 +236,9 @@ public final class Roster implements AutoCloseable {
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
-        for (Entry entry : absent()) {
-            if (entry.state() == State.ACTIVE
-                    && finishing.values().stream()
-                            .noneMatch(process -> process.address().equals(entry.address()))) {
-                String shown = displayName(entry.name(), entry.address());
+        for (Entry entry : known.absent()) {
+            if (entry.state() == State.ACTIVE && !draining.isAt(entry.address())) {
+                String shown = known.displayName(entry.name(), entry.address());
                 lost.put(shown, shown.equals(entry.name()) ? shown : entry.address());
             }
         }
@@ -371,11 +250,7 @@ public final class Roster implements AutoCloseable {
      * network, or still draining after a shutdown.
      */
     public synchronized List<String> unaccounted() {
-        return Stream.concat(
-                        unreachable().stream(),
-                        finishing.values().stream()
-                                .filter(entry -> entry.runs().getAsBoolean())
-                                .map(Finishing::name))
+        return Stream.concat(unreachable().stream(), draining.names().stream())
                 .distinct()
                 .toList();
     }
@@ -385,7 +260,7 @@ public final class Roster implements AutoCloseable {
      * balancer is known.
      */
     public synchronized boolean hasMajority() {
-        return absent().size() < Math.max(1, present.size());
+        return known.hasMajority();
     }
 
     /**
@@ -395,28 +270,7 @@ public final class Roster implements AutoCloseable {
      * @param reasons error messages by load balancer ID. These override {@code stored}
      */
     public synchronized Replication replication(Set<String> stored, Map<String, String> reasons) {
-        Set<String> on = new HashSet<>();
-        Map<String, String> missing = new HashMap<>();
-        away().forEach(name -> missing.put(name, "is away"));
-        present.forEach((address, member) -> {
-            String name = displayName(member.name(), address);
-            if (!reasons.containsKey(member.id()) && (stored.contains(member.id()) || address.equals(self))) {
-                on.add(name);
-            } else {
-                missing.put(name, reasons.getOrDefault(member.id(), "does not answer"));
-            }
-        });
-        if (present.isEmpty()) {
-            // Report the change as provisional. This process has not joined the cluster yet, so it cannot tell how many
-            // load balancers make a majority.
-            return new Replication(Set.of("this load balancer"), missing, true);
-        }
-        if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // We seem to be the only load balancer, but one of the configured seed addresses is unreachable. Another
-            // load balancer may exist there, so report that it has not received the change.
-            missing.put("a load balancer at a seed", "cannot be reached");
-        }
-        return new Replication(on, missing);
+        return known.replication(stored, reasons, missesSeed);
     }
 
     /**
@@ -426,15 +280,16 @@ public final class Roster implements AutoCloseable {
      * @return whether a matching absent load balancer was found
      */
     public synchronized boolean forget(String name) {
-        return forget(absent().stream()
-                .filter(entry -> List.of(entry.name(), entry.address(), displayName(entry.name(), entry.address()))
+        return forget(known.absent().stream()
+                .filter(entry -> List.of(
+                                entry.name(), entry.address(), known.displayName(entry.name(), entry.address()))
                         .contains(name))
                 .map(Entry::address)
                 .collect(Collectors.toSet()));
     }
 
     private synchronized boolean forget(Set<String> addresses) {
-        change(entry -> addresses.contains(entry.address()) && isAbsent(entry), State.FORGOTTEN);
+        known.forget(addresses);
         publish();
         return !addresses.isEmpty();
     }
@@ -447,8 +302,7 @@ public final class Roster implements AutoCloseable {
     public void leave(Duration inFlight) {
         synchronized (this) {
             drainTime = inFlight;
-            stopping = true;
-            change(entry -> entry.address().equals(self), State.STOPPED);
+            known.markSelfStopped();
         }
         send();
         close();

@@ -173,7 +173,7 @@ final class RosterTest {
     @Test
     @Tag(Part.SLOW)
     void theNumberOfEntriesIsLimited() {
-        for (int i = 0; i < 2 * Roster.MAX_ENTRIES; i++) {
+        for (int i = 0; i < 2 * KnownBalancers.MAX_ENTRIES; i++) {
             var address = new InetSocketAddress("127.0.0.2", 1 + i);
             fleet.network.join(new Member("x" + i, "x" + i, Role.LOAD_BALANCER, address), new Peers());
             fleet.run(4_000);
@@ -181,7 +181,7 @@ final class RosterTest {
         }
         settle();
 
-        assertThat(roster(a).away()).hasSize(Roster.MAX_ENTRIES - 3);
+        assertThat(roster(a).away()).hasSize(KnownBalancers.MAX_ENTRIES - 3);
     }
 
     @Test
