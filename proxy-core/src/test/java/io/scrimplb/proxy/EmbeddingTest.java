@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddingTest {
     private static final Path PAGE = Path.of("../app/docs/development/embedding.md");
     private static final Pattern EXAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern METHOD = Pattern.compile("`([a-z]\\w+)`");
     private static final Pattern PROMISE = Pattern.compile("// GET (\\S+) gives (.*)");
 
     @Test
@@ -85,7 +88,7 @@ class EmbeddingTest {
     }
 
     @Test
-    @Tag(Part.SCENARIOS)
+    @Tag(Part.SLOW)
     void thePublicApiLeaksNoInternalType() throws Exception {
         String page = Files.readString(PAGE);
         String table =
@@ -102,10 +105,21 @@ class EmbeddingTest {
                         .results()
                         .map(name -> name.group(1))
                         .toList());
+        List<String> requestMethods = page.lines()
+                .filter(line -> line.startsWith("Of `FilteredRequest`"))
+                .flatMap(line -> METHOD.matcher(line).results())
+                .map(name -> name.group(1))
+                .toList();
+        assertThat(requestMethods).isNotEmpty();
+        assertThat(FilteredRequest.class.getMethods())
+                .extracting(Method::getName)
+                .containsAll(requestMethods);
         for (JavaClass type : api) {
             Set<JavaClass> exposed = new HashSet<>(type.getAllClassesSelfIsAssignableTo());
             type.getMembers().stream()
                     .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                    .filter(member ->
+                            !type.isEquivalentTo(FilteredRequest.class) || requestMethods.contains(member.getName()))
                     .forEach(member -> exposed.addAll(member.getAllInvolvedRawTypes()));
             assertThat(exposed)
                     .as(type.getName())

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The request that is passed to a filter. It may be used only during that call, and only on the calling thread.
  *
- * <p>The methods from {@link #info} to {@link #suspend} are public API. The others are for built-in filters, which read
- * the raw request without allocating, and may change with any version.
+ * <p>The public API is {@link #info}, {@link #client}, {@link #secure}, {@link #editRequest}, {@link #editResponse},
+ * {@link #addStage}, {@link #respondWith}, {@link #limitBody}, {@link #log} and {@link #suspend}. The other methods are
+ * for built-in filters, which read the raw request without allocating, and may change with any version.
  */
 public abstract class FilteredRequest {
     private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);

@@ -20,10 +20,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +55,13 @@ final class DocumentationTest {
     private static final Pattern JOINT = Pattern.compile("\"\\s*\\+\\s*\"");
 
     private static final Pattern LITERAL = Pattern.compile("\"((?:[^\"\\\\\\n]|\\\\.)+)\"");
+
+    /** A quoted type, member or call. Only mixed case tells it from a key, a command or a variable. */
+    private static final Pattern JAVA_NAME =
+            Pattern.compile("`@?((?:[A-Z]\\w*[a-z]|[a-z]+[A-Z])\\w*(?:[.#]\\w+)*)(?:[(<][^`\\n]*)?`");
+
+    private static final Pattern COMMENT_OR_STRING =
+            Pattern.compile("(?s)/\\*.*?\\*/|//[^\\n]*|\"\"\".*?\"\"\"|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"");
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final SchemaRegistry SCHEMAS = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_7);
@@ -164,6 +176,45 @@ final class DocumentationTest {
                 assertThat(sources.toString()).contains(quoted.split(" ?… ?"));
             }
         }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void everyJavaNameInTheDevelopmentPagesExists() throws IOException {
+        assumeModules(FILES, FLEET);
+        Map<String, Set<String>> namesByClass = namesInTheCode();
+        Set<String> allNames = new HashSet<>();
+        namesByClass.values().forEach(allNames::addAll);
+        List<Path> pages = new ArrayList<>(files(DOCS.resolve("development"), 1, ".md"));
+        pages.add(TOP.resolve("CONTRIBUTING.md"));
+
+        List<String> unknown = new ArrayList<>();
+        for (Path page : pages) {
+            for (String name : found(JAVA_NAME, Files.readString(page))) {
+                List<String> parts = List.of(name.split("[.#]"));
+                if (!namesByClass.getOrDefault(parts.get(0), allNames).containsAll(parts)) {
+                    unknown.add(page.getFileName() + ": " + name);
+                }
+            }
+        }
+
+        assertThat(unknown).isEmpty();
+    }
+
+    /** Returns the identifiers in each source file, without the words of its comments and strings. */
+    private static Map<String, Set<String>> namesInTheCode() throws IOException {
+        Map<String, Set<String>> names = new HashMap<>();
+        Set<String> modules = mainSources().stream()
+                .map(file -> file.toString().replaceFirst("/src/main/java/.*", ""))
+                .collect(Collectors.toSet());
+        for (String module : modules) {
+            for (Path file : files(Path.of(module, "src"), Integer.MAX_VALUE, ".java")) {
+                String code = COMMENT_OR_STRING.matcher(Files.readString(file)).replaceAll(" ");
+                names.computeIfAbsent(file.getFileName().toString().replace(".java", ""), first -> new HashSet<>())
+                        .addAll(List.of(code.split("\\W+")));
+            }
+        }
+        return names;
     }
 
     @Test
