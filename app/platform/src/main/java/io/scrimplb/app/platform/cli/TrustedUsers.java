@@ -34,7 +34,7 @@ record TrustedUsers(List<Path> stateDirectories) {
      * Linux, the owner cannot be determined and the check always passes.
      */
     void checkListener(InetSocketAddress address) throws IOException {
-        List<SocketTable.Entry> listeners = SocketTable.listeners(address, false);
+        List<SocketTable.Entry> listeners = SocketTable.tcpListenersAt(address);
         if (listeners.isEmpty() && SocketTable.isAvailable()) {
             throw new IOException("no process on this machine listens there");
         }

@@ -21,7 +21,7 @@ public final class PortOwner {
      * @return empty if no program is listening or this user is not allowed to see it
      */
     public static Optional<String> of(int port, boolean udp) {
-        return find(SocketTable.listeners(port, udp), "");
+        return find(udp ? SocketTable.udpListeners(port) : SocketTable.tcpListeners(port), "");
     }
 
     /** Describes a process other than this one that holds one of the sockets. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.process;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -25,6 +26,8 @@ import java.util.StringTokenizer;
 public final class SocketTable {
 
     private static final Path TABLES = Path.of("/proc/net");
+    private static final List<String> TCP_TABLES = List.of("tcp", "tcp6");
+    private static final List<String> UDP_TABLES = List.of("udp", "udp6");
 
     /** Columns of the tables. */
     private static final int LOCAL = 1;
@@ -55,18 +58,24 @@ public final class SocketTable {
         return Files.isReadable(TABLES.resolve("tcp"));
     }
 
-    /**
-     * Returns the TCP or UDP sockets listening on a port, or an empty list if the tables cannot be read. An unconnected
-     * UDP socket counts as listening.
-     */
-    public static List<Entry> listeners(int port, boolean udp) {
-        return listeners(tables(udp)).stream()
+    /** Returns the TCP sockets that listen on a port, or an empty list if the tables cannot be read. */
+    public static List<Entry> tcpListeners(int port) {
+        return onPort(port, TCP_TABLES);
+    }
+
+    /** Returns the unconnected UDP sockets on a port, or an empty list if the tables cannot be read. */
+    public static List<Entry> udpListeners(int port) {
+        return onPort(port, UDP_TABLES);
+    }
+
+    private static List<Entry> onPort(int port, List<String> tables) {
+        return listeners(tables).stream()
                 .filter(entry -> entry.local().getPort() == port)
                 .toList();
     }
 
     static List<String> tables(boolean udp) {
-        return udp ? List.of("udp", "udp6") : List.of("tcp", "tcp6");
+        return udp ? UDP_TABLES : TCP_TABLES;
     }
 
     /**
@@ -96,16 +105,27 @@ public final class SocketTable {
     public static boolean isUdpPortClosed(InetSocketAddress target) {
         return isAvailable()
                 && PortWatch.isLocal(target.getAddress())
-                && listeners(target, true).isEmpty();
+                && udpListenersAt(target).isEmpty();
     }
 
-    /**
-     * Returns the TCP or UDP sockets that would receive traffic sent to an address. An exact match takes precedence
-     * over a socket bound to the wildcard address.
-     */
-    public static List<Entry> listeners(InetSocketAddress target, boolean udp) {
-        List<Entry> all = listeners(target.getPort(), udp);
-        InetAddress host = target.getAddress();
+    /** Returns the TCP sockets that would accept a connection to an address. */
+    public static List<Entry> tcpListenersAt(InetSocketAddress target) {
+        return receivers(target.getAddress(), tcpListeners(target.getPort()));
+    }
+
+    /** Returns the UDP sockets that would receive a datagram sent to an address. */
+    public static List<Entry> udpListenersAt(InetSocketAddress target) {
+        return receivers(target.getAddress(), udpListeners(target.getPort()));
+    }
+
+    /** Returns whether a socket would receive the traffic of this protocol that is sent to an address. */
+    public static boolean hasListener(InetSocketAddress target, ApplicationProtocol protocol) {
+        List<Entry> listeners = protocol.usesTcp() ? tcpListenersAt(target) : udpListenersAt(target);
+        return !listeners.isEmpty();
+    }
+
+    /** An exact match takes precedence over a socket that is bound to the wildcard address. */
+    private static List<Entry> receivers(InetAddress host, List<Entry> all) {
         if (host.isAnyLocalAddress()) {
             return all;
         }

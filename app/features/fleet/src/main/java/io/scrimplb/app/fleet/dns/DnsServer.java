@@ -133,7 +133,7 @@ final class DnsServer implements AutoCloseable {
      * the port without an error.
      */
     synchronized Optional<String> otherListener() {
-        List<SocketTable.Entry> sockets = SocketTable.listeners(address, true);
+        List<SocketTable.Entry> sockets = SocketTable.udpListenersAt(address);
         return sockets.size() > udp.size() ? PortOwner.otherProgram(sockets) : Optional.empty();
     }
 

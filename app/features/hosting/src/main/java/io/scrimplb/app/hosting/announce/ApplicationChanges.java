@@ -344,11 +344,7 @@ public final class ApplicationChanges implements MembershipEvents {
         boolean own = application.hasPort()
                 && application.local().isEmpty()
                 && (host == null ? application.endpoint() == null : NetworkTypes.isLoopback(host));
-        if (own
-                && SocketTable.listeners(
-                                new InetSocketAddress("127.0.0.1", port),
-                                !application.protocol().usesTcp())
-                        .isEmpty()) {
+        if (own && !SocketTable.hasListener(new InetSocketAddress("127.0.0.1", port), application.protocol())) {
             throw new RefusedException("nothing listens on port " + port
                     + " inside the container of Scrimp LB. For a port of the host, write host.docker.internal:"
                     + port + ", and for another container, NAME:" + port);

@@ -125,10 +125,7 @@ final class ApplicationProbe implements AutoCloseable {
      */
     private boolean hasLeft(Application application) {
         return mayMove(application)
-                && SocketTable.listeners(
-                                Objects.requireNonNull(places.get(application)),
-                                !application.protocol().usesTcp())
-                        .isEmpty();
+                && !SocketTable.hasListener(Objects.requireNonNull(places.get(application)), application.protocol());
     }
 
     private String place(Application application) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -64,17 +65,19 @@ record ContainerService(ContainerWatcher watcher, Supplier<String> description, 
                             .mapToObj(ids::get)
                             .toList();
                 });
-        return replicas.thenCompose(chosen -> change(chosen, "start"));
+        return replicas.thenCompose(chosen -> change(chosen, watcher.engine()::start, "start"));
     }
 
     @Override
     public CompletableFuture<?> stop() {
-        return change(containerIds.get(), "stop");
+        return change(containerIds.get(), watcher.engine()::stop, "stop");
     }
 
     @Override
     public CompletableFuture<?> restart() {
-        return running().thenCompose(ids -> CompletableFuture.allOf(ids.isEmpty() ? start() : change(ids, "restart")));
+        return running()
+                .thenCompose(ids -> CompletableFuture.allOf(
+                        ids.isEmpty() ? start() : change(ids, watcher.engine()::restart, "restart")));
     }
 
     @Override
@@ -100,10 +103,10 @@ record ContainerService(ContainerWatcher watcher, Supplier<String> description, 
                 .thenApply(done -> answers.stream().map(CompletableFuture::join).toList());
     }
 
-    private CompletableFuture<Void> change(List<String> ids, String verb) {
-        return CompletableFuture.allOf(ids.stream()
-                        .map(id -> watcher.engine().change(id, verb))
-                        .toArray(CompletableFuture<?>[]::new))
+    /** @param verb names the action in the error message */
+    private CompletableFuture<Void> change(
+            List<String> ids, Function<String, CompletableFuture<?>> action, String verb) {
+        return CompletableFuture.allOf(ids.stream().map(action).toArray(CompletableFuture<?>[]::new))
                 // Inspect the containers now instead of waiting for the engine's change event, which can be slow to
                 // arrive. Client requests may be queued until we notice that a container has started.
                 .whenComplete((done, failure) -> watcher.refresh(ids))

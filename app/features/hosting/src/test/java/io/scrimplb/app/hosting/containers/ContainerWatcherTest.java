@@ -331,14 +331,13 @@ final class ContainerWatcherTest {
         watch(web("web-1"));
         awaitAnnounced("blog-web/web-1");
 
-        watcher.engine().change("web-1", "stop").get();
+        watcher.engine().stop("web-1").get();
         awaitAnnounced("blog-web?");
         assertThat(watcher.containersOf("blog-web")).containsExactly("web-1");
 
-        watcher.engine().change("web-1", "start").get();
+        watcher.engine().start("web-1").get();
         awaitAnnounced("blog-web/web-1");
-        assertThatThrownBy(() -> watcher.engine().change("unknown", "start").get())
-                .hasMessageContaining("404");
+        assertThatThrownBy(() -> watcher.engine().start("unknown").get()).hasMessageContaining("404");
     }
 
     @Test

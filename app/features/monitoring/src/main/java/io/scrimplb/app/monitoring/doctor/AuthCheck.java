@@ -115,7 +115,7 @@ final class AuthCheck {
      * balancer's authentication. Scrimp LB's own application ports are safe, because they admit only load balancers.
      */
     static boolean listensEverywhere(int port) {
-        return SocketTable.listeners(port, false).stream()
+        return SocketTable.tcpListeners(port).stream()
                 .anyMatch(socket -> socket.local().getAddress().isAnyLocalAddress() && !PortOwner.isOwn(socket));
     }
 }

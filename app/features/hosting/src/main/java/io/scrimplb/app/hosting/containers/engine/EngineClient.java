@@ -113,13 +113,22 @@ public final class EngineClient implements AutoCloseable {
         return send(HttpMethod.GET, path, new Exchange(null), answerTimeout);
     }
 
-    /**
-     * Changes the state of a container. Succeeds if the container is already in that state.
-     *
-     * @param verb {@code start}; {@code stop}, which completes when the container has exited; or {@code restart}, which
-     *     unlike {@code stop} keeps a container that was created with {@code --rm}
-     */
-    public CompletableFuture<?> change(String id, String verb) {
+    /** Starts a container. Succeeds if it is already running. */
+    public CompletableFuture<?> start(String id) {
+        return post(id, "start");
+    }
+
+    /** Stops a container, and completes when it has exited. Succeeds if it is already stopped. */
+    public CompletableFuture<?> stop(String id) {
+        return post(id, "stop");
+    }
+
+    /** Restarts a container. Unlike {@link #stop}, this keeps a container that was created with {@code --rm}. */
+    public CompletableFuture<?> restart(String id) {
+        return post(id, "restart");
+    }
+
+    private CompletableFuture<?> post(String id, String verb) {
         return send(HttpMethod.POST, "/containers/" + id + "/" + verb, new Exchange(null), CHANGE);
     }
 
