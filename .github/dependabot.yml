@@ -17,7 +17,7 @@ updates:
         versions: ["[2.43,)"]
 
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/debian]
     schedule:
       interval: monthly
     groups:

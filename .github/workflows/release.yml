@@ -1,5 +1,6 @@
 # A tag such as v1.0.0 publishes the release files, the image, and the site with the manual, install.sh and the APT repository.
 # app/docs/development/releasing.md lists the settings that the repository needs.
+# Any action in the jobs 'settings' and 'publish' could read the signing key, so each is pinned to a commit.
 name: Release
 
 on:
@@ -19,11 +20,11 @@ jobs:
       contents: read
       pages: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
       - run: app/dist/publish check
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
@@ -42,12 +43,13 @@ jobs:
     needs: [tests, full]
     continue-on-error: true
     strategy:
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
+    timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - uses: graalvm/setup-graalvm@v1
@@ -55,6 +57,10 @@ jobs:
           distribution: graalvm-community
           java-version: "25"
       - run: app/dist/build-native
+      - run: gunzip -c app/target/native/scrimp-*.gz >scrimp-native && chmod 755 scrimp-native
+      - uses: ./.github/actions/debian
+        with:
+          command: env EXECUTABLE=/src/scrimp-native .ci/full programs network floods protection
       - uses: actions/upload-artifact@v4
         with:
           name: native-${{ matrix.runner }}
@@ -64,6 +70,8 @@ jobs:
   # After the tests, so that nothing that they download can replace an uploaded file.
   build:
     needs: [tests, full, native]
+    # Also if 'native' has exceeded its time limit, which counts as a cancellation of that job.
+    if: ${{ !cancelled() && needs.tests.result == 'success' && needs.full.result == 'success' }}
     strategy:
       matrix:
         include:
@@ -75,7 +83,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       # Unlike the JDK of a distribution, it also runs with an older C library.
@@ -104,6 +112,7 @@ jobs:
 
   publish:
     needs: build
+    if: ${{ !cancelled() && needs.build.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     # One at a time, so that an older version cannot replace the site of a newer one.
@@ -115,12 +124,12 @@ jobs:
       pages: write
       id-token: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - id: pages
-        uses: actions/configure-pages@v5
-      - uses: actions/download-artifact@v5
+        uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with:
           pattern: "{ubuntu-24.04,ubuntu-24.04-arm}"
           merge-multiple: true
@@ -136,7 +145,7 @@ jobs:
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
           SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with:
           pattern: native-*
           merge-multiple: true
@@ -150,11 +159,11 @@ jobs:
           GH_TOKEN: ${{ github.token }}
       # Each attempt has its own artifact, because the deployment refuses two with the same name.
       - if: steps.release.outputs.latest == 'true'
-        uses: actions/upload-pages-artifact@v4
+        uses: actions/upload-pages-artifact@7b1f4a764d45c48632c6b24a0339c27f5614fb0b # v4.0.0
         with:
           name: site-${{ github.run_attempt }}
           path: app/target/site
       - if: steps.release.outputs.latest == 'true'
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@d6db90164ac5ed86f2b6aed7e0febac5b3c0c03e # v4.0.5
         with:
           artifact_name: site-${{ github.run_attempt }}
