@@ -32,6 +32,9 @@ _NOTES = {
     " The same floods may therefore exceed the limit of a container of that size.",
     "line": "Here, higher is better. Single transfers vary, including those by plain TCP. The other proxies have their"
     " default HTTP/2 windows; those of nginx and HAProxy can be raised.",
+    "startup": "This start goes through the package's launcher script, and reads its application from a file."
+    " The start of the quiet site, which the README shows, runs Java directly with prepared options."
+    " The two come from separate runs, so compare figures only within one table.",
     "idle": "These figures are from the second minute after all processes have started, when Java is still compiling.",
 }
 PARTS = list(_HEADINGS)
