@@ -70,12 +70,33 @@ class ClassArchiveIT {
 
     /** A process with an archive preloads nothing, so it relies on this when an upgrade overwrites its jar. */
     private static void assertAllOurClassesAreArchived(Path jar, Path withOptions) throws Exception {
-        String loadAll = "@options -Xmx128m -Xlog:class+load::none -cp " + jar + " " + TrainingRun.class.getName();
-        assertThat(java(List.of(), withOptions, loadAll))
-                .filteredOn(line -> line.matches("io\\.scrimplb\\.[\\w.$]+ source: .*"))
-                .isNotEmpty()
-                .filteredOn(line -> !line.contains("source: shared objects file"))
-                .isEmpty();
+        List<String> fromJar = ourClassesFromTheJar(withOptions, "-cp " + jar + " " + TrainingRun.class.getName());
+        if (Runtime.version().feature() <= 21) {
+            assertThat(fromJar).isEmpty();
+            return;
+        }
+        // Newer JDKs do not archive a class that implements one of picocli's old interfaces. That is harmless only if
+        // the class is already loaded when the command line has been read.
+        for (String name : fromJar) {
+            assertThat(Class.forName(name).getInterfaces())
+                    .as(name)
+                    .anyMatch(type -> type.getPackageName().equals("picocli"));
+        }
+        for (String role : List.of("lb", "backend")) {
+            assertThat(fromJar).isSubsetOf(ourClassesFromTheJar(withOptions, "-jar " + jar + " " + role + " --help"));
+        }
+    }
+
+    private static List<String> ourClassesFromTheJar(Path withOptions, String program) throws Exception {
+        List<String> loaded =
+                java(List.of(), withOptions, "@options -Xmx128m -Xlog:class+load::none " + program).stream()
+                        .filter(line -> line.matches("io\\.scrimplb\\.[\\w.$]+ source: .*"))
+                        .toList();
+        assertThat(loaded).isNotEmpty();
+        return loaded.stream()
+                .filter(line -> !line.contains("source: shared objects file"))
+                .map(line -> line.split(" ")[0])
+                .toList();
     }
 
     private static List<String> java(List<String> prefix, Path workingDirectory, String arguments)

@@ -116,7 +116,9 @@ public final class ClassDataArchive {
 
     private void writeBase(Path list) throws IOException, InterruptedException {
         train("-XX:DumpLoadedClassList=" + list);
-        // The commands extend picocli, whose class files are too old for a dynamic archive.
+        // The commands extend picocli, whose class files are too old for a dynamic archive. JDK 25 leaves them out of
+        // this layer too, because the list's "@cp" lines make it link picocli. Keep those lines: without them, 25.0.3
+        // crashes while it writes the other layer.
         List<String> classes = Files.readAllLines(list).stream()
                 .filter(line -> !line.contains(OWN) || (line.startsWith(OWN) && line.contains("/cli/")))
                 .toList();
