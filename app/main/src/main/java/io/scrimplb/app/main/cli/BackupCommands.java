@@ -12,10 +12,13 @@ import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.state.Backup;
+import io.scrimplb.app.platform.process.state.ChangedSecrets;
 import io.scrimplb.app.platform.process.state.Restoration;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
+import io.scrimplb.app.routing.FileDefaultsTable;
+import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
@@ -176,16 +179,24 @@ record BackupCommands(CommandContext context) {
                         ? Backup.read(System.in, "standard input")
                         : Backup.read(archive);
                 Restoration restoration = new Restoration(backup, StateDirectory.usual());
+                List<String> secrets = changedSecrets(restoration);
                 List<Path> kept = dryRun.getAsBoolean() ? List.of() : run(restoration);
                 context.out()
                         .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
                                 + backup.made().truncatedTo(ChronoUnit.SECONDS) + ":");
                 restoration.steps().forEach(step -> print(context.out(), step.target(), step.place()));
+                if (!secrets.isEmpty()) {
+                    context.out()
+                            .println("Warning: restoring undoes the change of these secrets. If an old value is"
+                                    + " compromised, change it again before you start Scrimp LB:");
+                    secrets.forEach(place -> context.out().println("  " + UntrustedText.printable(place)));
+                }
                 kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
                     context.out()
                             .println(
-                                    "Start the load balancer or backend now. Revocations found on this disk were kept."
+                                    "Start the load balancer or backend now. Revocations found on this disk were kept,"
+                                            + " and routes that you protected after the backup stay closed."
                                             + " If the disk is new, repeat the 'scrimp revoke' commands that you ran after the backup.");
                 }
                 return ExitCode.OK;
@@ -200,10 +211,26 @@ record BackupCommands(CommandContext context) {
         if (used.isPresent()) {
             throw new CommandFailure("a process is using " + used.get() + "; " + Installation.CURRENT.stopAdvice());
         }
-        List<MergedFiles> merged =
-                new ArrayList<>(List.of(ClusterIdentity.mergedOnRestore(), CredentialStore.mergedOnRestore()));
+        List<MergedFiles> merged = new ArrayList<>(List.of(
+                ClusterIdentity.mergedOnRestore(),
+                CredentialStore.mergedOnRestore(),
+                GuardTable.mergedOnRestore(),
+                FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
+    }
+
+    private static List<String> changedSecrets(Restoration restoration) {
+        List<String> places = new ArrayList<>();
+        for (Restoration.Step step : restoration.steps()) {
+            try {
+                places.addAll(ChangedSecrets.find(step, ContainedFile::openFile));
+            } catch (IOException e) {
+                // A damaged file is a reason to restore, and must not prevent it.
+                places.add("any in " + step.target() + ", which could not be compared: " + IoErrorText.text(e));
+            }
+        }
+        return places;
     }
 
     private static void print(PrintWriter report, Path path, Backup.Place place) {

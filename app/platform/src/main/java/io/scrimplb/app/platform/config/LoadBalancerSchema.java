@@ -12,7 +12,6 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ProxyNetworks;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.TimeoutSchema;
@@ -205,16 +204,17 @@ public final class LoadBalancerSchema {
                 TlsSchema.toConfig(values, sections),
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
-                new ApplicationDefaults(SettingsSchema.toLayer(values)),
+                ConfigOrigins.defaults(values),
                 values.need(TRANSPORT),
                 Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
-                        .flatMap(backend ->
-                                staticBackend(
-                                        backend, ScrimpSchema.operatorDirs(values), ScrimpSchema.originOf(backend))
-                                        .stream())
+                        .flatMap(backend -> staticBackend(
+                                backend,
+                                ScrimpSchema.operatorDirs(values),
+                                ConfigOrigins.ofApplication(backend, values))
+                                .stream())
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),

@@ -1,9 +1,7 @@
 package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
@@ -14,7 +12,6 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
 import io.scrimplb.app.platform.config.application.SleepSchema;
-import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Invitation;
@@ -31,8 +28,6 @@ import java.util.Optional;
  * the feature modules.
  */
 public final class ScrimpSchema {
-    /** When the process started, which loads its configuration before it does anything else. */
-    private static final long STARTED_MILLIS = System.currentTimeMillis();
 
     static final Key<Boolean> LB = Key.of(
             "lb",
@@ -258,7 +253,8 @@ public final class ScrimpSchema {
                         loadBalancer.timeouts().drain(),
                         root.need(APPLICATIONS).stream()
                                 .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream()
-                                        .map(application -> application.withOrigin(originOf(values))))
+                                        .map(application ->
+                                                application.withOrigin(ConfigOrigins.ofApplication(values, root))))
                                 .toList(),
                         root.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));
@@ -270,17 +266,5 @@ public final class ScrimpSchema {
      */
     static AllowedDirs operatorDirs(Values root) {
         return AllowedDirs.unrestricted(root.need(ALLOWED_DIRS));
-    }
-
-    /** Returns the origin of an application in the configuration file, in a flag or in an environment variable. */
-    static Origin originOf(Values application) {
-        if (application.origin() instanceof ValueOrigin.InFile place) {
-            Path file = Path.of(place.file()).toAbsolutePath().normalize();
-            return new Origin(
-                    Origin.Kind.CONFIGURATION,
-                    file.toString(),
-                    FileStamp.of(file).modified().toMillis());
-        }
-        return new Origin(Origin.Kind.CONFIGURATION, application.origin().toString(), STARTED_MILLIS);
     }
 }

@@ -38,6 +38,7 @@ import io.scrimplb.app.platform.store.credentials.CredentialProblems;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
@@ -281,8 +282,12 @@ public final class BalancerCore {
             MissingCertificates uncovered,
             ClusterMark mark) {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
+        var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
         var answers = new PlacementAnswers(
-                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
+                control,
+                guards,
+                defaults,
+                (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),
@@ -306,7 +311,7 @@ public final class BalancerCore {
                 leases,
                 away,
                 guards,
-                new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
+                defaults,
                 firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));

@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -227,7 +228,7 @@ public final class ConditionReports {
         return allDrained || drained.contains(application)
                 ? Optional.of(application
                         + " is drained, and receives no requests on this machine until you run 'scrimp drain "
-                        + application + " --undo'")
+                        + QuotedText.forShell(application) + " --undo'")
                 : Optional.empty();
     }
 

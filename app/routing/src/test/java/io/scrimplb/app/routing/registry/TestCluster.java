@@ -337,7 +337,8 @@ public final class TestCluster {
                 config.members(),
                 config.staticBackends(),
                 config.acmeEmail(),
-                lineages));
+                lineages,
+                Lineage.linear(stamp)));
         registry.setPolicy(policyInForce);
     }
 

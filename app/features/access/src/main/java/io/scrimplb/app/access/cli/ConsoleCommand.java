@@ -3,6 +3,7 @@ package io.scrimplb.app.access.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.api.SessionResources;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -63,7 +64,7 @@ public record ConsoleCommand(CommandContext context) {
         link.sshForward()
                 .ifPresent(ports -> context.err()
                         .println("To open the link on another computer, first start an SSH tunnel there:  ssh -L "
-                                + ports + " " + sshTarget()));
+                                + QuotedText.forShell(ports) + " " + QuotedText.forShell(sshTarget())));
     }
 
     /**

@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.api.ConfigResources;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.cli.CommandFailure;
@@ -117,7 +118,7 @@ final class OperatorDrain {
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
             throw new CommandFailure("all backends of " + host
                     + " are drained together, so one cannot be put back into service alone; use --undo"
-                    + " with --backend " + host);
+                    + " with --backend " + QuotedText.forShell(host));
         }
         JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
         out.println((undo ? "in service again: " : "draining: ") + what() + " ("

@@ -97,9 +97,9 @@ function placeOf(problem) {
 export function Message({ of: { message = '', hint } }) {
   /** @param {string} text */
   const withCode = text =>
-    readable(text)
-      .split(/'((?:sudo )?scrimp [^']+|[a-z-]+: [[{][^']+)'/)
-      .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
+    text
+      .split(/'((?:sudo )?scrimp (?:\\.|[^'\\])+|[a-z-]+: [[{][^']+)'/)
+      .map((part, i) => (i % 2 ? html`<code>${part}</code>` : readable(part)));
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }
 
