@@ -1,5 +1,6 @@
 package io.scrimplb.app.it.certificates;
 
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -167,6 +168,35 @@ class AcmeIT {
             Files.delete(authorities.iterator().next().resolve("certificates/" + HOST + ".pem"));
         }
         member("lb", "lb1", 1, "--app", "shop=8081," + HOST).awaitLog(HOST + " has a certificate");
+    }
+
+    @Test
+    void anAutomaticCertificateTakesOverOnlyWhenAnUploadedOneIsAboutToExpire() throws Exception {
+        TestCertificateAuthority authority = TestCertificateAuthority.root("Own CA");
+        balancer("lb2", 2);
+        upload(authority.issueFor(Duration.ofDays(40), HOST, "unused.example.com"));
+        member("backend", "host1", 11, "--app", "shop=8081,other.test," + HOST);
+        Waiting.until("ACME has seen the hosts", () -> certificates().contains("acme other.test"));
+        assertThat(certificates()).contains("uploaded " + HOST).doesNotContain("acme " + HOST);
+
+        upload(authority.issueFor(Duration.ofDays(10), HOST, "unused.example.com"));
+
+        Waiting.until("the automatic certificate is served", () -> trusted("lb2"));
+        Waiting.until("the upload is out of use", () -> !certificates().contains("uploaded " + HOST));
+        assertThat(fabric.api("lb2", "/api/v1/uploaded-certificates")).contains("\"superseded\":true");
+    }
+
+    private void upload(TestCertificateAuthority.Issued issued) throws Exception {
+        ObjectNode body = Site.object().put("certificate", issued.chainPem()).put("key", issued.keyPem());
+        String socket = fabric.adminSocket("lb2", 9494);
+        assertThat(curl("lb2", "--unix-socket", socket, "-d", body.toString(), "localhost/api/v1/uploaded-certificates"))
+                .contains("saved");
+    }
+
+    private List<String> certificates() throws Exception {
+        return status("lb2").path("certificates").valueStream()
+                .map(entry -> entry.path("source").asText() + " " + entry.path("name").asText())
+                .toList();
     }
 
     private Scrimp balancer(String host, int number) throws IOException {

@@ -466,6 +466,33 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void aRedirectSaysWhatItReplacesAndHowToUndoThat() throws Exception {
+        String undo = "scrimp add wiki --unset redirect";
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).doesNotContain("redirect");
+
+        assertThat(scrimp("add", "wiki", "--redirect", "https://example.com")).contains("gets no requests", undo);
+        assertThat(scrimp("add", "wiki", "--redirect", "https://example.org"))
+                .contains("it replaces the redirect to https://example.com");
+        assertThat(scrimp("add", "wiki=" + wiki)).contains(undo);
+
+        assertThat(scrimp("add", "wiki", "--unset", "redirect")).startsWith("0 ").doesNotContain(undo);
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
+    void aRedirectDoesNotReplaceTheApplicationOfAnotherMachine() throws Exception {
+        Path theirs = Files.createDirectory(directory.resolve("theirs"));
+        Files.writeString(theirs.resolve("wiki.yaml"), "{port: " + wiki + ", domains: a.test, paths: /wiki}");
+        backend("application-config-dir: " + theirs);
+        await().until(() -> get("/wiki").equals("wiki"));
+
+        assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
+                .startsWith("1 ")
+                .contains("wiki already serves");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
     void aTargetTakesThePlaceOfARedirect() throws Exception {
         assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
                 .startsWith("0 ");

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.certificates;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -74,6 +75,24 @@ class CertificateFileWatcherTest {
 
     private void awaitProblem(String words) {
         await().atMost(PROMPTLY).until(() -> problem().contains(words));
+    }
+
+    @Test
+    void aKeyThatMayNotBeReadIsNotCalledMissingAndGetsARemedy() throws IOException {
+        // Not even root may read this file.
+        Path forbidden = Path.of("/proc/sys/vm/drop_caches");
+        assumeTrue(Files.exists(forbidden), "needs Linux");
+        Files.writeString(chain, first.chainPem());
+        Files.createSymbolicLink(key, forbidden);
+        follow();
+
+        Problem problem = registry.status().get(0).problem().orElseThrow();
+        assertThat(problem.summary()).endsWith("cannot be loaded");
+        assertThat(problem.details()).contains("chmod g+r " + key).doesNotContain("Put a valid certificate");
+
+        first.write(chain, key);
+        awaitLeaf(first.leaf());
+        assertThat(problem()).isEmpty();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Origin;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
@@ -111,6 +112,25 @@ class RegistryRoutingTest {
                         "application blog: The application is set up for a.example.com:8080/, but application legacy"
                                 + " takes precedence there. Hint: Give one of the two applications another domain,"
                                 + " path or port.");
+    }
+
+    @Test
+    void aContainerThatLosesItsRouteToAFileIsToldWhereToRemoveThatFile() {
+        cluster.backend("server", Definitions.file("old", "a.example.com/", Definitions.OPEN, 1));
+        cluster.backend("home", Definitions.container("cloud", "a.example.com/", Definitions.OPEN, 2));
+        assertThat(cluster.problems()).singleElement().asString().contains("run 'scrimp remove old' on server");
+
+        cluster.announce("server");
+        assertThat(cluster.routes()).containsExactly("8080 a.example.com / cloud");
+    }
+
+    @Test
+    void aContainerThatIsLeftOutForADeadEntryOfItsNameIsToldToRemoveThatEntry() {
+        Application entry = Definitions.file("cloud", "a.example.com/", Definitions.ALLOW, 1)
+                .withOrigin(new Origin(Origin.Kind.DOCUMENT, "cloud", 1));
+        cluster.registry.setStaticApplications(List.of(new StaticBackend(entry, List.of())));
+        cluster.backend("home", Definitions.container("cloud", "a.example.com/", Definitions.OTHER_ALLOW, 2));
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("run 'scrimp remove cloud' on a load balancer"));
     }
 
     @Test

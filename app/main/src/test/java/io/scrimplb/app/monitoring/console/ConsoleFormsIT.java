@@ -1,0 +1,131 @@
+package io.scrimplb.app.monitoring.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority.Issued;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+/** The forms that upload a certificate and invite a machine, used by keyboard in a real browser. */
+@Tag(Part.BROWSERS)
+class ConsoleFormsIT {
+    private static final String DIALOG = "dialog[open]";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private Browser browser;
+
+    @Test
+    void aCertificateIsCheckedUploadedReplacedAndRemoved() throws Exception {
+        TestCertificateAuthority authority = TestCertificateAuthority.root("Root").intermediate("Test CA");
+        Issued shop = authority.issue("shop.example.com", "www.shop.example.com");
+        Issued wildcard = authority.issue("*.example.com");
+        ConsoleCluster machine = rig.closing(new ConsoleCluster(directory));
+        machine.send("PUT", "config/static-backends/blog", """
+                {"domains": ["blog.example.com", "shop.example.com"], "address": "127.0.0.1:%d"}""".formatted(machine.application()));
+        logIn(machine.url() + "#/certificates");
+
+        activate("Upload a certificate");
+        browser.choose("[name=certificate]", Files.writeString(directory.resolve("fullchain.pem"), shop.chainPem()));
+        browser.choose("[name=key]", Files.writeString(directory.resolve("other.key"), wildcard.keyPem()));
+        browser.awaitText(DIALOG, "The key does not belong to the certificate");
+        inspect("upload-mismatch");
+        browser.choose("[name=key]", Files.writeString(directory.resolve("privkey.pem"), shop.keyPem()));
+        browser.awaitText(DIALOG, "shop.example.com, www.shop.example.com");
+        assertThat(browser.text(DIALOG)).contains("Valid until", "turns on HTTPS", "blog.example.com");
+        inspect("upload-checked");
+        activate("Upload");
+        browser.awaitText("#certificates", "Uploaded");
+        inspect("upload-listed");
+
+        activate("Replace…");
+        activate("Paste the text");
+        browser.type("textarea[name=certificate]", wildcard.chainPem());
+        browser.keys(Keys.TAB, wildcard.keyPem());
+        browser.awaitText(DIALOG, "does not cover www.shop.example.com");
+        inspect("upload-replace");
+        activate("Replace");
+        browser.awaitText("#certificates", "*.example.com");
+        assertThat(browser.text("#certificates")).doesNotContain("shop.example.com");
+
+        activate("Remove…");
+        browser.awaitText(DIALOG, "turns off HTTPS");
+        inspect("upload-remove");
+        activate("Remove");
+        browser.awaitText("#certificates", "There are no certificates");
+        assertThat(browser.errors()).noneMatch(error -> error.contains("Uncaught"));
+    }
+
+    @Test
+    void aContainerProposesAPublicDomainForAnInvitationAndTheFormChangesIt() throws Exception {
+        Site.Balancer balancer = new Site(rig, directory).balancer(
+                config -> {
+                    config.put("cluster-secret", Site.SECRET).put("admin-token", ConsoleCluster.TOKEN);
+                    var application = config.withArray("/load-balancer-config/static-backends").addObject();
+                    application.put("name", "blog").put("redirect", "https://example.org");
+                    application.putArray("domains").add("a.lan").add("*.example.com").add("blog.example.com");
+                },
+                Rig.smallJvmWith("-Dscrimp.bridged=true"));
+        balancer.process().awaitLog("load balancer ready");
+
+        Scrimp invite = rig.scrimp("invite", "-c", balancer.file().toString()).run();
+        assertThat(invite.awaitExit()).as(invite.report()).isZero();
+        assertThat(invite.report()).contains("--join scrimp-invite-", "port 9999 of blog.example.com", "Cloudflare");
+
+        logIn("http://127.0.0.1:" + balancer.admin().port() + "/#/machines");
+        activate("Add a machine");
+        browser.awaitText("#add-machine", "Cloudflare");
+        assertThat(browser.run("return document.querySelector('[name=hosts]').value")).isEqualTo("blog.example.com");
+        inspect("invite-form");
+        browser.type("[name=hosts]", "203.0.113.7");
+        browser.keys(Keys.ENTER);
+        browser.awaitText("#add-machine", "must be able to reach 203.0.113.7:9999");
+        inspect("invite-command");
+    }
+
+    private void logIn(String url) {
+        browser = rig.closing(Browser.start());
+        browser.open(url);
+        browser.click("summary");
+        browser.type("[name=token]", ConsoleCluster.TOKEN);
+        browser.keys(Keys.ENTER);
+    }
+
+    /** Moves the focus to a button or link with the Tab key, and presses Enter. */
+    private void activate(String text) {
+        Browser.until("the focus is on " + text, () -> {
+            browser.keys(Keys.TAB);
+            return String.valueOf(browser.run("return document.activeElement.closest('a, button')?.innerText"))
+                    .startsWith(text);
+        });
+        browser.keys(Keys.ENTER);
+    }
+
+    /** Checks the page on a phone and on a desktop, and keeps pictures of both. */
+    private void inspect(String name) throws IOException {
+        for (int width : List.of(390, 1366)) {
+            boolean phone = width < 500;
+            browser.size(width, 768, phone);
+            browser.preferColours(phone ? "dark" : "light");
+            browser.picture(name + "-" + width);
+            assertThat(browser.barriers()).as(name).isEmpty();
+            assertThat((Long) browser.run("return document.documentElement.scrollWidth")).as(name).isLessThanOrEqualTo(width);
+        }
+    }
+}
