@@ -1,10 +1,9 @@
 package io.scrimplb.app.acme.wildcard;
 
-import io.scrimplb.app.acme.sealed.SealedTable;
+import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -13,15 +12,7 @@ import java.util.Optional;
  * @param secret the provider's token, or an empty string if the wildcard was removed
  */
 record Wildcard(String name, Provider provider, String secret, long stampMillis)
-        implements SealedTable.Entry<Wildcard> {
-    static final Comparator<Wildcard> OLDEST_FIRST = Comparator.comparingLong(Wildcard::stampMillis)
-            .thenComparing(Wildcard::provider)
-            .thenComparing(Wildcard::secret);
-
-    boolean isRemoved() {
-        return secret.isEmpty();
-    }
-
+        implements NamedSecrets.Entry<Wildcard> {
     /** Returns access to the provider's public API, or empty if the wildcard was removed. */
     Optional<DnsProvider> account() {
         return isRemoved() ? Optional.empty() : DnsProviderSchema.withToken(provider, Optional.empty(), secret);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.wildcard;
 
+import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.admin.Access;
@@ -56,8 +57,8 @@ record WildcardResources(Wildcards wildcards) {
         if (CertificateNames.isLocal(name)) {
             return Reply.text(422, name + " is a local name, which gets its certificates from the local CA");
         }
-        if (wildcards.providerOf(name).isEmpty() && wildcards.all().size() >= Wildcards.MAX_WILDCARDS) {
-            return Reply.text(409, "there are already " + Wildcards.MAX_WILDCARDS + " wildcards; remove one first");
+        if (wildcards.providerOf(name).isEmpty() && wildcards.all().size() >= NamedSecrets.MAX_ENTRIES) {
+            return Reply.text(409, "there are already " + NamedSecrets.MAX_ENTRIES + " wildcards; remove one first");
         }
         return save(request, name, account);
     }
@@ -65,7 +66,6 @@ record WildcardResources(Wildcards wildcards) {
     private Reply remove(AdminRequest request) throws RequestRefusedException {
         return wildcards
                 .find(name(request))
-                .filter(wildcard -> !wildcard.isRemoved())
                 .map(wildcard -> save(request, wildcard.name(), new Account(wildcard.provider(), "")))
                 .orElse(Reply.text(404, "there is no such wildcard; those in acme.wildcards are changed in that file"));
     }
