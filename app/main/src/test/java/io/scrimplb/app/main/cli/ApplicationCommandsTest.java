@@ -475,7 +475,9 @@ class ApplicationCommandsTest {
                 .contains("it replaces the redirect to https://example.com");
         assertThat(scrimp("add", "wiki=" + wiki)).contains(undo);
 
-        assertThat(scrimp("add", "wiki", "--unset", "redirect")).startsWith("0 ").doesNotContain(undo);
+        assertThat(scrimp("add", "wiki", "--unset", "redirect"))
+                .startsWith("0 ")
+                .doesNotContain(undo);
         assertThat(get("/wiki")).isEqualTo("wiki");
     }
 

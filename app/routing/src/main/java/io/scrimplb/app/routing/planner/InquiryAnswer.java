@@ -69,15 +69,24 @@ public record InquiryAnswer(Plan plan, Source requester) {
 
     private Optional<Problem> loss(Route route, String added, Plan trial) {
         MergedApplication holder = Objects.requireNonNull(plan.routes().served().get(route));
-        if (holder.first().isDormant() || trial.routes().routesOf(holder.name()).contains(route)) {
+        boolean silenced = holder.name().equals(added) && answersInPlaceOf(holder, trial);
+        if (holder.first().isDormant()
+                || (!silenced && trial.routes().routesOf(holder.name()).contains(route))) {
             return Optional.empty();
         }
-        if (!holder.name().equals(added)) {
+        if (silenced || !holder.name().equals(added)) {
             return Optional.of(
                     RegistryProblem.ADD_ROUTE_TAKEN.about(added, arg("holder", holder.name()), arg("route", route)));
         }
         boolean shared = own(holder.members(), added).count() < holder.members().size();
         return shared ? Optional.of(RegistryProblem.ADD_NAME_TAKEN.about(added)) : Optional.empty();
+    }
+
+    /** Returns whether a new redirect or fixed response would answer for an application that only others define. */
+    private boolean answersInPlaceOf(MergedApplication holder, Plan trial) {
+        return !holder.first().onlyResponds()
+                && own(holder.members(), holder.name()).findAny().isEmpty()
+                && own(trial.admission().accepted(), holder.name()).anyMatch(Candidate::onlyResponds);
     }
 
     private boolean wouldForwardToItself(Application wanted, int listenPort) {

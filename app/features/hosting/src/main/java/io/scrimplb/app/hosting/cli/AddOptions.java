@@ -20,6 +20,7 @@ import io.scrimplb.app.platform.config.settings.FilterSchema;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +139,26 @@ final class AddOptions {
                 .map(list -> list.name() + " now lists " + String.join(", ", keys.entries(list.name())))
                 .sorted()
                 .toList();
+    }
+
+    /** Says what a new redirect or target has displaced, after {@link #apply}. */
+    List<String> redirectNotes(ApplicationFlag flag, JsonNode present, KeyChanges keys) {
+        boolean setsTarget = !flag.target().isEmpty();
+        if (!redirects() && !setsTarget) {
+            return List.of();
+        }
+        List<String> notes = new ArrayList<>();
+        JsonNode former = present.path("redirect");
+        JsonNode redirect = keys.get("redirect");
+        if (former.isTextual() && !former.equals(redirect)) {
+            notes.add("it replaces the redirect to " + QuotedText.line(former.asText()));
+        }
+        if (redirect.isTextual()
+                && (setsTarget || present.has("container") || TARGETS.stream().anyMatch(present::has))) {
+            notes.add("the redirect replaces the application, which gets no requests until you run: scrimp add "
+                    + QuotedText.forShell(flag.name()) + " --unset redirect");
+        }
+        return notes;
     }
 
     private void applyEverydayFlags(KeyChanges keys) throws IOException {

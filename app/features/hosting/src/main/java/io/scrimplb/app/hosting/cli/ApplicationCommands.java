@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.api.LocalApplicationResources;
@@ -95,8 +96,8 @@ public record ApplicationCommands(CommandContext context) {
                         "this machine has no application " + name + "; to create it, specify " + name
                                 + "=PORT,DOMAIN. 'scrimp show' lists the existing applications");
             }
-            KeyChanges keys =
-                    options.apply(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
+            JsonNode presentKeys = present.flatMap(Definition::keys).orElse(MissingNode.getInstance());
+            KeyChanges keys = options.apply(flag, presentKeys);
             var request = new AddRequest(flag.text(), Optional.of(keys.changes()), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
             AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, Json.text(request));
@@ -104,6 +105,7 @@ public record ApplicationCommands(CommandContext context) {
                 throw failure(process, reply, refused);
             }
             printSaved(process, name, reply);
+            printNotes(options.redirectNotes(flag, presentKeys, keys));
             printNotes(options.resultingLists(keys));
             return ExitCode.OK;
         });
