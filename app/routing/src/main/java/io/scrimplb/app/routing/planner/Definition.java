@@ -2,8 +2,10 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.QuotedText;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * An application as one source defines it. Its time is that of {@link Application#origin}.
@@ -25,6 +27,20 @@ public record Definition(Application application, Source source, List<InetSocket
 
     long timeMillis() {
         return application.origin().timeMillis();
+    }
+
+    /** Says how to remove a definition that the operator has entered. Empty for labels, leases and child load balancers. */
+    Optional<String> removalAdvice() {
+        if (application.branch() != null) {
+            return Optional.empty();
+        }
+        String command = "run 'scrimp remove " + QuotedText.forShell(application.name()) + "' on ";
+        return switch (application.origin().kind()) {
+            case DOCUMENT -> Optional.of("remove that entry in the console, or " + command + "a load balancer");
+            case FILE -> Optional.of("remove that entry: " + command + source.displayName());
+            case CONFIGURATION -> Optional.of("remove that entry from the configuration of " + place());
+            case CONTAINER, LEASE -> Optional.empty();
+        };
     }
 
     /** Returns where to find the definition, for messages. */

@@ -185,9 +185,17 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         } else {
             return Optional.empty();
         }
-        return Optional.of(code.of(
-                arg("source", other.definition().place()),
-                arg("other", first.definition().place())));
+        String source = other.definition().place();
+        String holder = first.definition().place();
+        Optional<String> removal = first.definition().removalAdvice();
+        if (other.application().isContainer()
+                && !first.answers()
+                && !first.application().isStopped()
+                && removal.isPresent()) {
+            return Optional.of(RegistryProblem.NAME_TAKEN_BY_ENTRY.of(
+                    arg("source", source), arg("other", holder), arg("removal", removal.get())));
+        }
+        return Optional.of(code.of(arg("source", source), arg("other", holder)));
     }
 
     /**

@@ -147,6 +147,9 @@ public enum RegistryProblem implements ProblemCode {
             "{source} sets {settings} differently from {other}. All endpoints of an application"
                     + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
+    NAME_TAKEN_BY_ENTRY(leftOut(
+            "{source} is left out, because {other} defines {name} differently, although it has no running instance.",
+            "If the container replaces that definition, {removal}. Otherwise, use another name.")),
     FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
     ACCESS_OVERRIDDEN(warning(
             Subject.APPLICATION,
@@ -225,6 +228,10 @@ public enum RegistryProblem implements ProblemCode {
     ROUTE_TAKEN(lostClaim(
             "application {holder} takes precedence there.",
             "Give one of the two applications another domain, path or port.")),
+    ROUTE_TAKEN_BY_ENTRY(
+            lostClaim(
+                    "application {holder} takes precedence over a container's labels there.",
+                    "If the container replaces {holder}, {removal}. Otherwise, give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "that route was served for {holder} with {protection}, and this definition has {offered}.",
             "Give it the same protection, or a password or an allow list for all its requests. To serve it as it is,"

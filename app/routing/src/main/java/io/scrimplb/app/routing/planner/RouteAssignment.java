@@ -77,6 +77,7 @@ final class RouteAssignment {
             Map<Obstacle, List<Route>> lost = new LinkedHashMap<>();
             for (Route route : first.routes()) {
                 Optional<Obstacle> obstacle = reservation(route)
+                        .or(() -> entryBefore(first, route))
                         .or(() -> rival(route))
                         .or(() -> login(application, route))
                         .or(() -> guard(first, route));
@@ -164,6 +165,19 @@ final class RouteAssignment {
         InetAddress own = policy.forwarding().listenAddress();
         InetAddress other = server.getAddress();
         return server.getPort() == port && (own.isAnyLocalAddress() || other.isAnyLocalAddress() || own.equals(other));
+    }
+
+    /** Returns the operator's entry that keeps a route from a container. It is often left over after the container has moved. */
+    private Optional<Obstacle> entryBefore(Candidate candidate, Route route) {
+        MergedApplication holder = served.get(route);
+        if (holder == null || !candidate.application().isContainer()) {
+            return Optional.empty();
+        }
+        return holder.first()
+                .definition()
+                .removalAdvice()
+                .map(removal -> RegistryProblem.ROUTE_TAKEN_BY_ENTRY.obstacle(
+                        arg("holder", holder.name()), arg("removal", removal)));
     }
 
     /** Returns which earlier application has the route, or uses its port or host for another protocol. */

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.Origin;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
@@ -11,6 +10,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.planner.RegistryProblem;
@@ -130,7 +130,8 @@ class RegistryRoutingTest {
                 .withOrigin(new Origin(Origin.Kind.DOCUMENT, "cloud", 1));
         cluster.registry.setStaticApplications(List.of(new StaticBackend(entry, List.of())));
         cluster.backend("home", Definitions.container("cloud", "a.example.com/", Definitions.OTHER_ALLOW, 2));
-        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("run 'scrimp remove cloud' on a load balancer"));
+        assertThat(cluster.problems())
+                .anyMatch(problem -> problem.contains("run 'scrimp remove cloud' on a load balancer"));
     }
 
     @Test
