@@ -152,6 +152,8 @@ inspect_on_server() { on server docker inspect --format "{{$2}}" "$1"; }
 
 check_compose_start() {
   (($(wc -l <"$docker/compose.yaml") <= 22)) || fail "compose.yaml has more than 22 lines"
+  # The start must accept a network that Compose has not created. 'home' starts without one.
+  quietly on server docker network create web
   patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
   has_class_archive "the load balancer" "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
   say "one command builds and starts the image, which has $(($(inspect_on_server scrimp-lb .Size) / 1000000)) MB"
@@ -232,6 +234,8 @@ check_console_link() {
 }
 
 check_compose_console() {
+  # Until the console has a domain, an invitation names that of a site.
+  quietly compose_prints 'port 9999 of blog.example.com' 'scrimp invite'
   follow_compose 'Open the console'
   await "the certificate of the console" site_answers 200 console.example.com
   check_console_link server http://127.0.0.1:9494
@@ -382,7 +386,7 @@ check_compose_ready_images() {
   on home chown -R admin $compose_directory
   quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide 'Build on' | sed "s|/amd64|/$(dpkg --print-architecture)|")"
   quietly on home docker load <"$work/server/root/home/admin/sent"
-  quietly type_on home 'docker compose up -d; scrimp status; docker compose down --volumes'
+  quietly type_on home 'docker network create web; docker compose up -d; scrimp status; docker compose down --volumes'
 
   printf 'version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: "127.0.0.1:5000"}\n' "$work/registry" >"$work/registry.yaml"
   nsenter --net=/run/netns/home docker-registry serve "$work/registry.yaml" &>/dev/null &

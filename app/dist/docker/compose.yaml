@@ -16,7 +16,7 @@ services:
     restart: unless-stopped
     stop_grace_period: 40s
 networks:
-  default: {name: web, enable_ipv6: true, ipam: {config: [{subnet: "fd5c:a11b:7e3d::/64"}]}}
+  default: {name: web, external: true} # docker network create web
   # Docker publishes the ports through the network whose name comes first. Attach no application to it.
   published: {name: 0-scrimp, enable_ipv6: true, ipam: {config: [{subnet: "fd5c:a11b:7e3d:1::/64"}]}}
 volumes: {data: {}}
