@@ -43,6 +43,7 @@ declare namespace Api {
   type Session = Get<'session'>;
   type Token = Get<'tokens'>['tokens'][number];
   type Totals = Always<Get<'overview'>['totals'], 'applications' | 'machines'>;
+  type UploadChange = Described<'POST', 'uploaded-certificates'>;
   type Usage = Schemas['Usage'];
   type Version = Schemas['Version'];
   type Wildcard = Get<'wildcards'>['wildcards'][number];
@@ -82,6 +83,7 @@ declare namespace Api {
     [call: `GET applications/${string}`]: Application;
     [call: `GET local-applications/${string}`]: LocalFile;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
+    [call: `DELETE uploaded-certificates/${string}`]: UploadChange;
     'GET certificates': Certificates;
     'GET events': With<Get<'events'>, { events: Event[] }>;
     'GET overview': Overview;

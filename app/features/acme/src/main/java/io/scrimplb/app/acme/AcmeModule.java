@@ -7,6 +7,7 @@ import io.scrimplb.app.acme.local.LocalCaProblem;
 import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.acme.upload.UploadedCertificates;
 import io.scrimplb.app.acme.wildcard.Wildcards;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -25,7 +26,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Obtains and renews certificates automatically through ACME, or from the built-in CA for local names. */
+/** Obtains and renews certificates automatically through ACME, or from the built-in CA for local names, and keeps uploaded ones. */
 public final class AcmeModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -61,7 +62,9 @@ public final class AcmeModule implements FeatureModule {
                 Feature.onOpen(to -> to.addResources(List.of(new CertificateResources(acme::service).resource()))));
         var local = new LocalCaFeature(balancer);
         balancer.extend(local);
-        balancer.add(FeatureGroup.ACME, wildcards, acme, local);
+        var uploads = new UploadedCertificates(balancer, acme::uploadsChanged);
+        balancer.extend(uploads);
+        balancer.add(FeatureGroup.ACME, uploads, wildcards, acme, local);
     }
 
     @Override

@@ -88,6 +88,14 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         }
     }
 
+    /** Reconsiders which hosts need an automatic certificate. Does not block. */
+    void uploadsChanged() {
+        AcmeService running = service;
+        if (running != null) {
+            running.refresh();
+        }
+    }
+
     private synchronized void follow() {
         TlsConfig now = tls.get();
         if (service == null && now.ordersCertificates() && context != null && !closed) {

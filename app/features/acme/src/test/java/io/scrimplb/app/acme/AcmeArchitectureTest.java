@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 final class AcmeArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        new PackageTable("io.scrimplb.app.acme", "config", "order", "sealed", "local", "wildcard", "").check();
+        new PackageTable("io.scrimplb.app.acme", "config", "order", "sealed", "local", "wildcard", "upload", "")
+                .check();
     }
 }

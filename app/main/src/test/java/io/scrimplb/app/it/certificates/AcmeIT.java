@@ -1,6 +1,5 @@
 package io.scrimplb.app.it.certificates;
 
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,6 +12,7 @@ import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
@@ -189,13 +189,22 @@ class AcmeIT {
     private void upload(TestCertificateAuthority.Issued issued) throws Exception {
         ObjectNode body = Site.object().put("certificate", issued.chainPem()).put("key", issued.keyPem());
         String socket = fabric.adminSocket("lb2", 9494);
-        assertThat(curl("lb2", "--unix-socket", socket, "-d", body.toString(), "localhost/api/v1/uploaded-certificates"))
+        assertThat(curl(
+                        "lb2",
+                        "--unix-socket",
+                        socket,
+                        "-d",
+                        body.toString(),
+                        "localhost/api/v1/uploaded-certificates"))
                 .contains("saved");
     }
 
     private List<String> certificates() throws Exception {
-        return status("lb2").path("certificates").valueStream()
-                .map(entry -> entry.path("source").asText() + " " + entry.path("name").asText())
+        return status("lb2")
+                .path("certificates")
+                .valueStream()
+                .map(entry ->
+                        entry.path("source").asText() + " " + entry.path("name").asText())
                 .toList();
     }
 

@@ -13,11 +13,11 @@ import io.scrimplb.app.platform.certificates.TestCertificateAuthority.Issued;
 import io.scrimplb.io.Json;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +41,12 @@ class UploadedCertificatesIT {
 
     private final TestCertificateAuthority authority = TestCertificateAuthority.root("Test CA");
     private final Issued first = authority.intermediate("Intermediate").issue(HOST);
-    private final Issued second = authority.issue("*.example.com");
+
+    /** Has almost the maximum size. */
+    private final Issued second = authority.issue(IntStream.range(0, 1_600)
+            .mapToObj(number -> (number == 0 ? "*" : number) + ".example.com")
+            .toArray(String[]::new));
+
     private Fabric fabric;
 
     @BeforeEach
@@ -60,7 +65,8 @@ class UploadedCertificatesIT {
                     load-balancer-config:
                       static-backends:
                         - {name: shop, domains: %s, filters: [{respond: {status: 200, body: shop}}]}
-                    """.formatted(fabric.address(number), Site.SECRET, ADMIN_TOKEN, HOST));
+                    """.formatted(
+                            fabric.address(number), Site.SECRET, ADMIN_TOKEN, HOST));
         }
     }
 
@@ -70,7 +76,8 @@ class UploadedCertificatesIT {
         scrimp("home", "backend", "--app", "wiki=1,wiki.example.org").start().awaitLog("joined the cluster");
         Waiting.until(
                 "the check names the domain that HTTPS would break",
-                () -> send("lb1", "POST", UPLOADS + "?dry-run=true", body(first)).contains("wiki.example.org"));
+                () -> send("lb1", "POST", UPLOADS + "?dry-run=true", body(first))
+                        .contains("wiki.example.org"));
         assertThat(curl("lb1", "http://" + HOST)).isEqualTo("shop");
 
         assertThat(send("lb1", "POST", UPLOADS, body(first))).endsWith("200");
@@ -79,7 +86,8 @@ class UploadedCertificatesIT {
         Scrimp late = start("lb2");
         assertThat(serves("lb2", first)).as("as soon as it is ready").isTrue();
 
-        assertThat(send("lb2", "POST", UPLOADS, body(second).put("replaces", HOST))).contains("saved on 2 of 2");
+        assertThat(send("lb2", "POST", UPLOADS, body(second).put("replaces", HOST)))
+                .contains("saved on 2 of 2");
         for (String machine : List.of("lb1", "lb2")) {
             Waiting.until(machine + " serves the replacement", () -> serves(machine, second));
             assertThat(disk(machine)).contains(keyLine(second)).doesNotContain(keyLine(first));
@@ -91,7 +99,9 @@ class UploadedCertificatesIT {
         assertThat(send("lb1", "DELETE", UPLOADS + "/*.example.com", "")).contains("saved");
         start("lb2");
         for (String machine : List.of("lb1", "lb2")) {
-            Waiting.until(machine + " serves HTTP again", () -> curl(machine, "http://" + HOST).equals("shop"));
+            Waiting.until(
+                    machine + " serves HTTP again",
+                    () -> curl(machine, "http://" + HOST).equals("shop"));
             Waiting.until(machine + " has deleted the key", () -> !disk(machine).contains(keyLine(second)));
         }
     }
@@ -111,7 +121,8 @@ class UploadedCertificatesIT {
         next.term();
         next.awaitExit();
         Files.move(directory.resolve("lb1"), directory.resolve("lost"));
-        assertThat(on("lb1", rig.scrimp("restore", "backup.zip")).run().awaitExit()).isZero();
+        assertThat(on("lb1", rig.scrimp("restore", "backup.zip")).run().awaitExit())
+                .isZero();
         start("lb1");
         assertThat(serves("lb1", first)).isTrue();
     }
@@ -122,17 +133,22 @@ class UploadedCertificatesIT {
         ObjectNode combined = body(first).put("certificate", first.keyPem() + first.chainPem());
         assertThat(send("lb1", "POST", UPLOADS, combined)).endsWith("200").doesNotContain(keyLine(first));
         assertThat(send("lb1", "POST", UPLOADS, first.keyPem())).endsWith("400").doesNotContain(keyLine(first));
-        assertThat(send("lb1", "POST", UPLOADS, body(second).put("key", first.keyPem()))).endsWith("422");
+        assertThat(send("lb1", "POST", UPLOADS, body(second).put("key", first.keyPem())))
+                .endsWith("422");
 
-        String viewer = scrimp("lb1", "token", "create", "--role", "viewer", "--name", "anna").run().stdout().get(0);
+        String viewer = scrimp("lb1", "token", "create", "--role", "viewer", "--name", "anna")
+                .run()
+                .stdout()
+                .get(0);
         assertThat(sendAs(viewer, "lb1", "GET", UPLOADS, "")).contains(HOST);
         assertThat(sendAs(viewer, "lb1", "POST", UPLOADS, body(second))).endsWith("403");
         assertThat(sendAs(viewer, "lb1", "DELETE", UPLOADS + "/" + HOST, "")).endsWith("403");
-        assertThat(send("lb1", "DELETE", UPLOADS + "/" + HOST + "?dry-run=true", "")).endsWith("200");
+        assertThat(send("lb1", "DELETE", UPLOADS + "/" + HOST + "?dry-run=true", ""))
+                .endsWith("200");
         assertThat(serves("lb1", first)).isTrue();
 
-        for (var path : Json.parse(fabric.api("lb1", "/api/v1/openapi.json")).path("paths").properties()) {
-            assertThat(fabric.api("lb1", path.getKey().replaceAll("\\{\\w+}", HOST))).doesNotContain(keyLine(first));
+        for (var path : Json.parse(read("/api/v1/openapi.json")).path("paths").properties()) {
+            assertThat(read(path.getKey().replaceAll("\\{\\w+}", HOST))).doesNotContain(keyLine(first));
         }
         assertThat(balancer.report()).doesNotContain(keyLine(first));
         assertThat(Files.getPosixFilePermissions(directory.resolve("lb1/cluster/uploads.jsonl")))
@@ -141,7 +157,8 @@ class UploadedCertificatesIT {
 
     private Scrimp start(String machine) throws IOException {
         Scrimp balancer = scrimp(machine, "lb").start();
-        Waiting.until(machine + " is ready", () -> send(machine, "GET", "/readyz", "").endsWith("200"));
+        Waiting.until(
+                machine + " is ready", () -> send(machine, "GET", "/readyz", "").endsWith("200"));
         return balancer;
     }
 
@@ -166,12 +183,21 @@ class UploadedCertificatesIT {
 
     /** Returns the text of all files in a machine's state directory. */
     private String disk(String machine) throws IOException, InterruptedException {
-        return fabric.output(machine, "sh", "-c", "grep -rhsI '' \"$0\"; true", directory.resolve(machine).toString());
+        return fabric.output(
+                machine,
+                "sh",
+                "-c",
+                "grep -rhsI '' \"$0\"; true",
+                directory.resolve(machine).toString());
     }
 
     private boolean serves(String machine, Issued issued) throws Exception {
         String output = curl(machine, "--cacert", directory + "/root.pem", "-w", "%{certs}", "https://" + HOST);
         return output.startsWith("shop") && output.contains(TestCertificateAuthority.pem(issued.leaf()));
+    }
+
+    private String read(String path) throws Exception {
+        return curl("lb1", "--oauth2-bearer", ADMIN_TOKEN, "127.0.0.1:9494" + path);
     }
 
     private String send(String machine, String method, String path, Object body) throws Exception {
@@ -180,11 +206,20 @@ class UploadedCertificatesIT {
 
     /** Returns the body of the response, followed by its status. */
     private String sendAs(String token, String machine, String method, String path, Object body) throws Exception {
-        return curl(machine, "--oauth2-bearer", token, "-X" + method, "-d", body.toString(), "-w%{http_code}", "127.0.0.1:9494" + path);
+        return curl(
+                machine,
+                "--oauth2-bearer",
+                token,
+                "-X" + method,
+                "-d",
+                body.toString(),
+                "-w%{http_code}",
+                "127.0.0.1:9494" + path);
     }
 
     private String curl(String machine, String... arguments) throws Exception {
-        Stream<String> shell = Stream.of("sh", "-c", "curl -s -m 60 --noproxy '*' --connect-to ::127.0.0.1: \"$@\"; true", "sh");
+        Stream<String> shell =
+                Stream.of("sh", "-c", "curl -s -m 60 --noproxy '*' --connect-to ::127.0.0.1: \"$@\"; true", "sh");
         return fabric.output(machine, Stream.concat(shell, Stream.of(arguments)).toArray(String[]::new));
     }
 }

@@ -33,7 +33,8 @@ class ConsoleFormsIT {
 
     @Test
     void aCertificateIsCheckedUploadedReplacedAndRemoved() throws Exception {
-        TestCertificateAuthority authority = TestCertificateAuthority.root("Root").intermediate("Test CA");
+        TestCertificateAuthority authority =
+                TestCertificateAuthority.root("Root").intermediate("Test CA");
         Issued shop = authority.issue("shop.example.com", "www.shop.example.com");
         Issued wildcard = authority.issue("*.example.com");
         ConsoleCluster machine = rig.closing(new ConsoleCluster(directory));
@@ -74,29 +75,52 @@ class ConsoleFormsIT {
 
     @Test
     void aContainerProposesAPublicDomainForAnInvitationAndTheFormChangesIt() throws Exception {
-        Site.Balancer balancer = new Site(rig, directory).balancer(
-                config -> {
-                    config.put("cluster-secret", Site.SECRET).put("admin-token", ConsoleCluster.TOKEN);
-                    var application = config.withArray("/load-balancer-config/static-backends").addObject();
-                    application.put("name", "blog").put("redirect", "https://example.org");
-                    application.putArray("domains").add("a.lan").add("*.example.com").add("blog.example.com");
-                },
-                Rig.smallJvmWith("-Dscrimp.bridged=true"));
+        Site.Balancer balancer = new Site(rig, directory)
+                .balancer(
+                        config -> {
+                            config.put("cluster-secret", Site.SECRET).put("admin-token", ConsoleCluster.TOKEN);
+                            var application = config.withArray("/load-balancer-config/static-backends")
+                                    .addObject();
+                            application.put("name", "blog").put("redirect", "https://example.org");
+                            application
+                                    .putArray("domains")
+                                    .add("a.lan")
+                                    .add("*.example.com")
+                                    .add("blog.example.com");
+                        },
+                        Rig.smallJvmWith("-Dscrimp.bridged=true"));
         balancer.process().awaitLog("load balancer ready");
 
-        Scrimp invite = rig.scrimp("invite", "-c", balancer.file().toString()).run();
+        String admin = "127.0.0.1:" + balancer.admin().port();
+        Scrimp invite = rig.scrimp(
+                        "invite",
+                        "--admin-address",
+                        admin,
+                        "-c",
+                        balancer.file().toString())
+                .run();
         assertThat(invite.awaitExit()).as(invite.report()).isZero();
         assertThat(invite.report()).contains("--join scrimp-invite-", "port 9999 of blog.example.com", "Cloudflare");
 
-        logIn("http://127.0.0.1:" + balancer.admin().port() + "/#/machines");
+        logIn("http://" + admin + "/#/machines");
         activate("Add a machine");
         browser.awaitText("#add-machine", "Cloudflare");
-        assertThat(browser.run("return document.querySelector('[name=hosts]').value")).isEqualTo("blog.example.com");
+        assertThat(browser.run("return document.querySelector('[name=hosts]').value"))
+                .isEqualTo("blog.example.com");
         inspect("invite-form");
         browser.type("[name=hosts]", "203.0.113.7");
         browser.keys(Keys.ENTER);
         browser.awaitText("#add-machine", "must be able to reach 203.0.113.7:9999");
         inspect("invite-command");
+
+        browser.open("http://" + admin + "/#/add");
+        browser.click("[name=place][value=new]");
+        browser.type("[name=name]", "photos");
+        browser.type("[name=domains]", "photos.test");
+        browser.type("[name=target]", "3000");
+        browser.type("[name=hosts]", "203.0.113.8");
+        activate("Save and show the command");
+        browser.awaitText("main", "must be able to reach 203.0.113.8:9999");
     }
 
     private void logIn(String url) {
@@ -125,7 +149,9 @@ class ConsoleFormsIT {
             browser.preferColours(phone ? "dark" : "light");
             browser.picture(name + "-" + width);
             assertThat(browser.barriers()).as(name).isEmpty();
-            assertThat((Long) browser.run("return document.documentElement.scrollWidth")).as(name).isLessThanOrEqualTo(width);
+            assertThat((Long) browser.run("return document.documentElement.scrollWidth"))
+                    .as(name)
+                    .isLessThanOrEqualTo(width);
         }
     }
 }

@@ -96,6 +96,22 @@ public enum Installation {
                         : overrideAdvice("volumes", volume));
     }
 
+    /** Says how to let the load balancer read a secret file, without letting everybody read it. */
+    public String secretFileAdvice(Path file) {
+        String group = switch (this) {
+            case JAR -> System.getProperty("user.name");
+            case PACKAGE -> "scrimplb";
+            case IMAGE -> "10001";
+        };
+        // A container does not know where a mounted file is on the host.
+        String path = String.valueOf(this == IMAGE ? file.getFileName() : file.toAbsolutePath());
+        return "run 'sudo chgrp " + QuotedText.forShell(group) + " " + QuotedText.forShell(path)
+                + " && sudo chmod g+r " + QuotedText.forShell(path) + "'"
+                + (this == IMAGE ? " in the file's directory on the host" : "")
+                + ", and make sure that this group may enter the directories above the file"
+                + (this == PACKAGE ? ", which must not be in a home directory" : "");
+    }
+
     /** Says how to add an item to a list of the Compose service, such as {@code ports}. */
     public static String overrideAdvice(String key, String item) {
         return "add '" + key + ": [\"" + item

@@ -72,10 +72,10 @@ public final class CertificateChains {
      * @param certificates the server certificate first, with each certificate followed by its issuer
      * @param rearranged whether the file had a different order or contained unrelated certificates
      */
-    record Ordered(List<X509Certificate> certificates, boolean rearranged) {}
+    public record Ordered(List<X509Certificate> certificates, boolean rearranged) {}
 
     /** Builds the chain for a key from the given certificates. Returns empty if no certificate matches the key. */
-    static Optional<Ordered> ordered(List<X509Certificate> available, PrivateKey key) {
+    public static Optional<Ordered> ordered(List<X509Certificate> available, PrivateKey key) {
         return available.stream()
                 .filter(candidate -> PrivateKeys.belongTogether(key, candidate.getPublicKey()))
                 .findFirst()

@@ -108,7 +108,7 @@ public final class CertificateFileContent {
             throw new CertificateFileException(
                     file, "no such file; check the path (relative paths start at the working directory)");
         } catch (AccessDeniedException e) {
-            throw new CertificateFileException(file, "is not readable by this user; check its owner and permissions");
+            throw new CertificateFileException(file, e);
         } catch (IOException e) {
             throw new CertificateFileException(
                     file,

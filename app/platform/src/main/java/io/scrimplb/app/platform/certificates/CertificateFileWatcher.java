@@ -1,8 +1,6 @@
 package io.scrimplb.app.platform.certificates;
 
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-
-import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -111,7 +109,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
         private final PolledFile<String> polled = new PolledFile<>();
 
         private @Nullable CertificateSpec inUse;
-        private @Nullable String problem;
+        private @Nullable Problem problem;
 
         WatchedCertificate(CertificateFile file) {
             this.file = file;
@@ -160,24 +158,18 @@ public final class CertificateFileWatcher implements AutoCloseable {
                 return;
             }
             polled.markHandled();
-            problem = cause.file().equals(file.chain()) ? cause.reason() : cause.getMessage();
+            problem = cause.toProblem(file);
             log.warn(
                     "certificate {}: {}; {}; the file is read again when it changes",
                     file.name(),
-                    problem,
+                    cause.messageFor(file),
                     inUse == null
                             ? "this certificate is ignored, so clients get another certificate or a self-signed one"
                             : "the previous certificate stays in use");
         }
 
         CertificateEntry entry() {
-            return new CertificateEntry(
-                    file.name(),
-                    Optional.ofNullable(inUse),
-                    problem == null
-                            ? Optional.empty()
-                            : Optional.of(PlatformProblem.CERTIFICATE_FILE_INVALID.about(
-                                    file.name(), arg("error", problem))));
+            return new CertificateEntry(file.name(), Optional.ofNullable(inUse), Optional.ofNullable(problem));
         }
     }
 }

@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.security.cert.X509Certificate;
@@ -37,6 +38,11 @@ public final class CertificateRegistry {
      */
     private static final int NEAR_PART = 5;
 
+    /** An upload is due for replacement in its last 30 days, or in the last third of its lifetime if that is shorter. */
+    private static final Duration DUE = Duration.ofDays(30);
+
+    private static final int DUE_PART = 3;
+
     private static final String SELF_SIGNED = "self-signed";
     /**
      * Validity period of the self-signed fallback certificate. It is never renewed, so it has to outlast the process.
@@ -58,6 +64,7 @@ public final class CertificateRegistry {
 
     private List<CertificateSpec> shownLocal = List.of();
     private boolean localRootPublished;
+    private Set<String> routedHosts = Set.of();
 
     private @Nullable CertificateSpec selfSigned;
     private @Nullable Consumer<TlsMaterial> listener;
@@ -81,6 +88,22 @@ public final class CertificateRegistry {
      */
     public synchronized void replace(CertificateSource origin, List<CertificateEntry> now) {
         entries.put(origin, List.copyOf(now));
+        notifyIfChanged();
+    }
+
+    /** Sets the hosts of all routes, including wildcards and {@code *}. */
+    public synchronized void setRoutedHosts(Set<String> hosts) {
+        if (!hosts.equals(routedHosts)) {
+            routedHosts = Set.copyOf(hosts);
+            notifyIfChanged();
+        }
+    }
+
+    public synchronized Set<String> routedHosts() {
+        return routedHosts;
+    }
+
+    private void notifyIfChanged() {
         TlsMaterial next = material();
         if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
             notifyListeners();
@@ -98,7 +121,13 @@ public final class CertificateRegistry {
     public synchronized TlsMaterial material() {
         List<CertificateSpec> certificates = new ArrayList<>();
         certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
+        certificates.addAll(uploads(false));
         certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
+        for (CertificateSpec upload : uploads(true)) {
+            if (!isSuperseded(upload)) {
+                certificates.add(upload);
+            }
+        }
         return new TlsMaterial(
                 expiredLast(certificates, clock.instant()),
                 working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
@@ -109,12 +138,19 @@ public final class CertificateRegistry {
 
     /**
      * Returns the status of all certificates, including those that are wanted but have not been loaded or issued.
-     * Certificates from files come first.
+     * Certificates from files come first. Superseded uploads are left out.
      */
     public synchronized List<CertificateStatus> status() {
         Instant now = clock.instant();
         List<CertificateStatus> shown = new ArrayList<>();
-        entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
+        entries.forEach((origin, list) -> {
+            for (CertificateEntry entry : list) {
+                if (origin != CertificateSource.UPLOADED
+                        || !isSuperseded(entry.certificate().orElseThrow())) {
+                    shown.add(status(origin, entry, now));
+                }
+            }
+        });
         if (selfSigned != null && material().certificates().isEmpty() && shownLocal.isEmpty()) {
             shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
         }
@@ -136,6 +172,49 @@ public final class CertificateRegistry {
             }
         }
         return hosts;
+    }
+
+    /** Returns the hosts that need no automatic certificate: those of valid files, and of uploads that are not due. */
+    public synchronized Set<String> hostsCoveredByOperator() {
+        Set<String> hosts = hostsOfValid(CertificateSource.FILE);
+        for (CertificateSpec upload : uploads(false)) {
+            hosts.addAll(CertificateNames.hosts(upload.chain().get(0)));
+        }
+        return hosts;
+    }
+
+    /** Returns whether an upload is so close to its expiry that other certificates should take over. */
+    public static boolean isDue(CertificateSpec upload, Instant now) {
+        return isNearEnd(upload.chain().get(0), DUE, DUE_PART, now);
+    }
+
+    /**
+     * Returns whether an upload is due, and other certificates cover every host for which a route needs it. It is then
+     * withdrawn, because the proxy would prefer its exact name to a wildcard even after it has expired.
+     */
+    public synchronized boolean isSuperseded(CertificateSpec upload) {
+        if (!isDue(upload, clock.instant())) {
+            return false;
+        }
+        Set<String> names = Set.copyOf(CertificateNames.hosts(upload.chain().get(0)));
+        Set<String> needed = new HashSet<>();
+        for (String host : routedHosts) {
+            if (host.startsWith("*")) {
+                names.stream().filter(name -> Claims.covers(host, name)).forEach(needed::add);
+            } else if (CertificateNames.covers(names, host)) {
+                needed.add(host);
+            }
+        }
+        Set<String> successors = hostsCoveredByOperator();
+        successors.addAll(hostsOfValid(CertificateSource.ACME));
+        return !needed.isEmpty() && needed.stream().allMatch(host -> CertificateNames.covers(successors, host));
+    }
+
+    private List<CertificateSpec> uploads(boolean due) {
+        Instant now = clock.instant();
+        return working(entries.getOrDefault(CertificateSource.UPLOADED, List.of())).stream()
+                .filter(upload -> isDue(upload, now) == due)
+                .toList();
     }
 
     /** Records that an operator has fetched the root of the local CA. */
@@ -235,10 +314,15 @@ public final class CertificateRegistry {
         if (!now.isBefore(end)) {
             return Optional.of(PlatformProblem.CERTIFICATE_EXPIRED.about(name, arg("time", end)));
         }
-        Duration fifth = Duration.between(start, end).dividedBy(NEAR_PART);
-        Instant near = end.minus(fifth.compareTo(NEAR_END) < 0 ? fifth : NEAR_END);
-        return now.isBefore(near)
-                ? Optional.empty()
-                : Optional.of(PlatformProblem.CERTIFICATE_EXPIRING.about(name, arg("time", end)));
+        return isNearEnd(leaf, NEAR_END, NEAR_PART, now)
+                ? Optional.of(PlatformProblem.CERTIFICATE_EXPIRING.about(name, arg("time", end)))
+                : Optional.empty();
+    }
+
+    /** Returns whether the time left is at most {@code limit}, and at most the lifetime divided by {@code parts}. */
+    private static boolean isNearEnd(X509Certificate leaf, Duration limit, int parts, Instant now) {
+        Instant end = leaf.getNotAfter().toInstant();
+        Duration part = Duration.between(leaf.getNotBefore().toInstant(), end).dividedBy(parts);
+        return !now.isBefore(end.minus(part.compareTo(limit) < 0 ? part : limit));
     }
 }

@@ -6,6 +6,8 @@ import io.scrimplb.io.KebabCase;
 public enum CertificateSource {
     /** Read from a configured file. */
     FILE,
+    /** Uploaded by an operator. */
+    UPLOADED,
     /** Issued by an ACME CA (RFC 8555). */
     ACME,
     /** Issued by the built-in CA for {@linkplain CertificateNames#isLocal local names}. */

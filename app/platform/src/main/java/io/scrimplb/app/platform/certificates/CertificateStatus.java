@@ -40,10 +40,14 @@ public record CertificateStatus(
      */
     public Optional<Problem> fault() {
         if (sourceProblem == null || isBeingOrdered()) {
-            return Optional.ofNullable(
-                    expiry != null && origin == CertificateSource.FILE
-                            ? expiry.withCause(PlatformProblem.CERTIFICATE_FILE_OUTDATED.about(name))
-                            : expiry);
+            return dateProblem().map(problem -> switch (origin) {
+                case FILE -> problem.withCause(PlatformProblem.CERTIFICATE_FILE_OUTDATED.about(name));
+                case UPLOADED -> problem.withCause(PlatformProblem.CERTIFICATE_UPLOAD_OUTDATED.about(name));
+                default -> problem;
+            });
+        }
+        if (notAfter == null && sourceProblem.is(PlatformProblem.CERTIFICATE_FILE_DENIED)) {
+            return Optional.of(sourceProblem);
         }
         PlatformProblem effect =
                 notAfter == null ? PlatformProblem.CERTIFICATE_MISSING : PlatformProblem.CERTIFICATE_NOT_REPLACED;

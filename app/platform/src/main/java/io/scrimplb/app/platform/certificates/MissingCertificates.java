@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects HTTPS hosts that none of the operator's certificate files covers. Browsers refuse to connect to such hosts.
+ * Detects HTTPS hosts that none of the operator's own certificates covers. Browsers refuse to connect to such hosts.
  * Thread-safe.
  *
- * <p>The check is meant for setups that rely on certificate files. It reports nothing if certificates are ordered
- * automatically, or if there is no valid certificate file at all.
+ * <p>The check is meant for setups that rely on files or uploads. It reports nothing if certificates are ordered
+ * automatically, or if there is no valid file or upload at all.
  */
 public final class MissingCertificates {
     /** Maximum number of hosts listed in one message. */
@@ -69,7 +69,11 @@ public final class MissingCertificates {
     }
 
     private void update() {
-        Set<String> covered = automatic.getAsBoolean() ? Set.of() : certificates.hostsOfValid(CertificateSource.FILE);
+        Set<String> covered = new HashSet<>();
+        if (!automatic.getAsBoolean()) {
+            covered.addAll(certificates.hostsOfValid(CertificateSource.FILE));
+            covered.addAll(certificates.hostsOfValid(CertificateSource.UPLOADED));
+        }
         Map<String, Instant> next = new TreeMap<>();
         if (!covered.isEmpty()) {
             for (String host : hosts) {

@@ -11,6 +11,7 @@ import java.util.Optional;
  * The TLS settings for client connections.
  *
  * @param certificates the certificate files; the first is the default
+ * @param hasUploads whether an operator has uploaded certificates
  * @param ordering the settings for obtaining certificates through ACME
  * @param stateDirectory where ACME certificates are stored; empty for the default
  * @param redirect the port that redirects to HTTPS
@@ -21,6 +22,7 @@ import java.util.Optional;
  */
 public record TlsConfig(
         List<CertificateFile> certificates,
+        boolean hasUploads,
         Ordering ordering,
         Optional<Path> stateDirectory,
         Redirect redirect,
@@ -33,9 +35,9 @@ public record TlsConfig(
         plainPorts = List.copyOf(plainPorts);
     }
 
-    /** Returns whether listeners use TLS, which is the case if certificates are configured or ordered automatically. */
+    /** Returns whether listeners use TLS, which is the case if certificates are configured, uploaded or ordered. */
     public boolean on() {
-        return !certificates.isEmpty() || ordersCertificates();
+        return !certificates.isEmpty() || hasUploads || ordersCertificates();
     }
 
     public boolean ordersCertificates() {
@@ -51,13 +53,27 @@ public record TlsConfig(
             return this;
         }
         Ordering on = new Ordering(shared.acmeEmail(), ordering.authorityHost());
-        return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
+        return new TlsConfig(
+                certificates, hasUploads, on, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }
 
     /** Returns a copy with the ACME settings and the state directory taken from {@code other}. */
     public TlsConfig withOrderingOf(TlsConfig other) {
         return new TlsConfig(
-                certificates, other.ordering, other.stateDirectory, redirect, plainPorts, portFallback, http2, http3);
+                certificates,
+                hasUploads,
+                other.ordering,
+                other.stateDirectory,
+                redirect,
+                plainPorts,
+                portFallback,
+                http2,
+                http3);
+    }
+
+    public TlsConfig withUploads(boolean any) {
+        return new TlsConfig(
+                certificates, any, ordering, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }
 
     /** Returns the directory for all state that must survive a restart. */

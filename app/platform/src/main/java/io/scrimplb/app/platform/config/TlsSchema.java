@@ -217,6 +217,7 @@ public final class TlsSchema {
         }
         return new TlsConfig(
                 certificates,
+                false,
                 ordering,
                 balancer.find(STATE_DIR),
                 balancer.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),

@@ -57,7 +57,7 @@ public enum PlatformProblem implements ProblemCode {
             "certificates",
             "A domain has no certificate on {machine}",
             "No certificate covers {domains}, so browsers refuse the connection.",
-            "Add a certificate under 'certificates' in the configuration. To turn on 'acme' instead, "
+            "Upload a certificate in the console, or add it under 'certificates' in the configuration. To turn on 'acme' instead, "
                     + Installation.CURRENT.flagAdvice("--acme EMAIL") + ".")),
     CERTIFICATE_MISSING(
             error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
@@ -72,6 +72,17 @@ public enum PlatformProblem implements ProblemCode {
             "The certificate {name} cannot be loaded",
             "The certificate file cannot be used: {error}.",
             "Put a valid certificate into that file. The file is reloaded automatically.")),
+    CERTIFICATE_FILE_DENIED(error(
+                    "certificate",
+                    "The certificate {name} cannot be loaded",
+                    "Scrimp LB is not allowed to read {file}.",
+                    "To fix this, {remedy}. Or upload the certificate in the console instead.")
+            .withCondition("unusable")),
+    CERTIFICATE_UPLOAD_OUTDATED(warning(
+            "certificate",
+            "The uploaded certificate {name} has to be replaced",
+            "",
+            "Replace or remove it on the Certificates page of the console.")),
     CERTIFICATE_FILE_OUTDATED(warning(
             "certificate",
             "The certificate {name} has to be renewed by hand",

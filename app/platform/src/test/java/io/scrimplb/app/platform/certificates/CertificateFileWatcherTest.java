@@ -1,9 +1,9 @@
 package io.scrimplb.app.platform.certificates;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;

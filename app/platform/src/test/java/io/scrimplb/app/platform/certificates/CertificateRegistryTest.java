@@ -14,6 +14,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +44,36 @@ class CertificateRegistryTest {
     private void show(CertificateSource origin, CertificateSpec... certificates) {
         registry.replace(
                 origin, Arrays.stream(certificates).map(CertificateEntry::of).toList());
+    }
+
+    @Test
+    void anUploadKeepsAutomaticCertificatesAwayUntilItsLastThirtyDays() {
+        CertificateSpec fresh = certificateFor(Duration.ofDays(31), "a.test");
+        CertificateSpec due = certificateFor(Duration.ofDays(29), "b.test");
+        CertificateSpec automatic = certificate("c.test");
+        show(CertificateSource.UPLOADED, due, fresh);
+        show(CertificateSource.ACME, automatic);
+
+        assertThat(registry.hostsCoveredByOperator()).containsExactly("a.test");
+        assertThat(registry.material().certificates()).containsExactly(fresh, automatic, due);
+    }
+
+    @Test
+    void anExpiringUploadIsServedWithAWarningUntilEachOfItsRoutedHostsHasASuccessor() {
+        CertificateSpec upload = certificateFor(Duration.ofDays(5), "a.test", "b.test", "unused.example");
+        registry.setRoutedHosts(Set.of("a.test", "b.test"));
+        show(CertificateSource.UPLOADED, upload);
+        show(CertificateSource.ACME, certificate("a.test"), certificateFor(Duration.ofHours(-1), "b.test"));
+        assertThat(registry.material().certificates()).contains(upload);
+        assertThat(registry.status().get(0).problem().orElseThrow().hint()).contains("Replace or remove it");
+
+        CertificateSpec wildcard = certificate("*.test");
+        show(CertificateSource.ACME, wildcard);
+        assertThat(registry.material().certificates()).containsExactly(wildcard);
+        assertThat(registry.status()).allMatch(status -> status.problem().isEmpty());
+
+        registry.setRoutedHosts(Set.of("a.test", "*"));
+        assertThat(registry.material().certificates()).containsExactly(wildcard, upload);
     }
 
     @Test

@@ -88,6 +88,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Completes when the control loop has applied the latest static applications. */
     private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
 
+    private volatile boolean hasUploads;
     private volatile LoadedConfig loaded;
     private volatile Documents documents =
             new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
@@ -149,9 +150,20 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 : Optional.empty();
     }
 
-    /** Returns the effective TLS settings, combined from the file and the {@code defaults/acme} document. */
+    /** Returns the effective TLS settings, combined from the file, the {@code defaults/acme} document and the uploads. */
     public TlsConfig tls() {
-        return loaded.config().loadBalancer().tls().withOrderingOf(startedTls).with(shared());
+        return loaded.config()
+                .loadBalancer()
+                .tls()
+                .withOrderingOf(startedTls)
+                .with(shared())
+                .withUploads(hasUploads);
+    }
+
+    /** Records whether there are uploaded certificates, which turn on HTTPS. Never blocks. */
+    public void setHasUploads(boolean any) {
+        hasUploads = any;
+        updatePolicy();
     }
 
     /** Returns the configuration from the file, the environment and the flags. */
@@ -169,7 +181,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         // We serve local directories and Unix sockets through internal ports. A backend must not register such a port
         // as its own endpoint, because that bypasses the site's access filters.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
-        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared());
+        return ConfigMapper.of(loaded.config().loadBalancer(), tls(), listen, own, shared());
     }
 
     /** Resubmits the policy to the control loop, for example after this load balancer's addresses have changed. */

@@ -21,17 +21,16 @@ final class ConfigMapper {
     private ConfigMapper() {}
 
     /**
-     * @param started the TLS configuration loaded at startup. Its {@code acme} settings apply until the next restart
+     * @param tls the TLS settings in effect, which may differ from those in {@code config}; see {@link ActiveConfig#tls}
      * @param own this load balancer's addresses, which are not allowed as endpoints
      * @param shared the configuration set through the admin API
      */
     static RegistryPolicy of(
             LoadBalancerConfig config,
-            TlsConfig started,
+            TlsConfig tls,
             ListenDefaults listen,
             Set<InetSocketAddress> own,
             SharedConfig shared) {
-        TlsConfig tls = config.tls().withOrderingOf(started).with(shared);
         Optional<InetSocketAddress> nameServer = Optional.empty();
         Optional<String> consoleDomain = Optional.empty();
         for (RoutingHints hints : config.sections(RoutingHints.class)) {

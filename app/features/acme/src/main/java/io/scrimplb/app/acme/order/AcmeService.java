@@ -179,6 +179,11 @@ public final class AcmeService implements Feature {
         workers.events().execute(() -> publisher.setHosts(now));
     }
 
+    /** Reconsiders which certificates to order and serve, after the operator's own certificates have changed. */
+    public void refresh() {
+        workers.events().execute(publisher::refresh);
+    }
+
     /**
      * Called after the proxy has been reconfigured. Resumes the certificate orders whose challenges are now being
      * served.

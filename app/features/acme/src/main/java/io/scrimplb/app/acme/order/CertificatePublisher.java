@@ -81,7 +81,7 @@ final class CertificatePublisher {
      */
     void refresh() {
         stale = false;
-        Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
+        Set<String> files = registry.hostsCoveredByOperator();
         Set<String> valid = state.certificates().validHosts(state.now());
         state.setWanted(WantedCertificates.of(
                         held.keySet(),
@@ -122,7 +122,7 @@ final class CertificatePublisher {
      * last resort: any valid wildcard or certificate file is preferred.
      *
      * @param wanted whether the certificate is still renewed automatically
-     * @param files the host names covered by valid certificate files
+     * @param files the host names of {@link CertificateRegistry#hostsCoveredByOperator}
      * @param valid the hosts that have a valid ACME certificate
      */
     static boolean isShown(String host, boolean wanted, Set<String> files, Set<String> valid) {

@@ -84,7 +84,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
      * Selects the hosts that need an ACME certificate.
      *
      * @param held the candidates: all hosts served over TLS, in lower case
-     * @param files the host names covered by valid certificate files
+     * @param files the host names covered by the operator's own certificates
      * @param valid the host names covered by valid ACME certificates
      * @param dns whether DNS-01 challenges are available. Wildcards require them
      * @param privateAuthority whether the operator runs a private CA

@@ -38,7 +38,7 @@ class ConfigMapperTest {
     }
 
     private static ClaimPolicy reloaded(LoadBalancerConfig start, LoadBalancerConfig fresh) {
-        return ConfigMapper.of(fresh, start.tls(), LISTEN, Set.of(), SharedConfig.EMPTY)
+        return ConfigMapper.of(fresh, fresh.tls().withOrderingOf(start.tls()), LISTEN, Set.of(), SharedConfig.EMPTY)
                 .claims();
     }
 

@@ -46,6 +46,7 @@ public final class ConsoleFiles {
             script("containers.js"),
             script("source.js"),
             script("wildcards.js"),
+            script("uploads.js"),
             script("closed.js"),
             script("machines.js"),
             script("requests.js"),

@@ -94,9 +94,10 @@ public final class LoadBalancerMetrics {
         Map<String, Double> all = new TreeMap<>();
         for (CertificateStatus status : certificates) {
             if (status.notAfter() != null) {
-                String label = status.origin() == CertificateSource.FILE
-                        ? status.name()
-                        : status.origin().label();
+                String label =
+                        status.origin() == CertificateSource.FILE || status.origin() == CertificateSource.UPLOADED
+                                ? status.name()
+                                : status.origin().label();
                 if (status.origin() == CertificateSource.ACME
                         && status.notBefore() != null
                         && status.notBefore().plus(SHORT_LIFETIME).isAfter(status.notAfter())) {

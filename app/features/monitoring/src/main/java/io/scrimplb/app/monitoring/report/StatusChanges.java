@@ -203,9 +203,11 @@ final class StatusChanges {
     }
 
     private void compareCertificates() {
-        Map<String, CertificateStatus> known = by(before.certificates(), CertificateStatus::name);
+        // An upload and the automatic certificate that takes over from it may have the same name.
+        Function<CertificateStatus, String> key = certificate -> certificate.origin() + " " + certificate.name();
+        Map<String, CertificateStatus> known = by(before.certificates(), key);
         for (CertificateStatus certificate : after.certificates()) {
-            CertificateStatus was = known.get(certificate.name());
+            CertificateStatus was = known.get(key.apply(certificate));
             Target target = new Target("certificate " + certificate.name(), certificate.name(), "", "");
             if (was != null
                     && certificate.notAfter() != null

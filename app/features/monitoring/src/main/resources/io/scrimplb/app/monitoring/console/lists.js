@@ -20,6 +20,7 @@ import {
   useResource,
   useSettled,
 } from './ui.js';
+import { SupersededUploads, uploadButtons, uploadCertificate } from './uploads.js';
 import { addWildcard, Wildcards } from './wildcards.js';
 
 /** @import { MarkState, Resource, RouteProps, TableProps } from './ui.js' */
@@ -51,16 +52,17 @@ function List({ id, resource, rows, more, ...table }) {
     </section>`;
 }
 
-function turnOnHttps() {
+/** @param {string} title */
+function turnOnHttps(title) {
   change({
-    title: 'Turn on HTTPS',
+    title,
     text: `The load balancer then gets and renews a certificate for each domain.
       The domains have to point to it, and ports 80 and 443 have to be open.`,
     initial: { email: '' },
     fields: field => html`
       <${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`,
-    action: 'Turn on HTTPS',
-    step: ({ email }) => ({ ...acmeStep(email), comment: 'Turn on HTTPS' }),
+    action: title,
+    step: ({ email }) => ({ ...acmeStep(email), comment: title }),
   });
 }
 
@@ -124,9 +126,16 @@ export function CertificatesPage({ route }) {
     site.changed,
   );
   const isAutomatic = site.https === 'acme';
+  const title = site.https === 'off' ? 'Turn on HTTPS' : 'Turn on automatic certificates';
   const buttons = html`
+    <button type="button" onClick=${() => uploadCertificate({ isAutomatic })}>Upload a certificate…</button>
     <button type="button" onClick=${() => addWildcard(isAutomatic)}>Add a wildcard…</button>
-    ${!isAutomatic && html`<button type="button" class="main" onClick=${turnOnHttps}>Turn on HTTPS…</button>`}`;
+    ${!isAutomatic && html`<button type="button" class="main" onClick=${() => turnOnHttps(title)}>${title}…</button>`}`;
+  /** @param {Api.Certificate} certificate */
+  function actions(certificate) {
+    if (certificate.source === 'uploaded') return uploadButtons(certificate.name, isAutomatic);
+    return certificate.source === 'acme' && renewButton(certificate);
+  }
   const whyNone =
     site.https === 'off'
       ? 'There are no certificates, so clients use plain HTTP.'
@@ -135,14 +144,16 @@ export function CertificatesPage({ route }) {
     <${Page} title="Certificates" lead=${isAutomatic && 'The load balancer obtains and renews them automatically.'}
       tools=${html`<${Filter} label="Filter" value=${filter} />${canChange && buttons}`}>
       <${List} id="certificates" resource=${resource} rows=${answer => answer.certificates} more=${moreCertificates}
-        rowKey=${one => `${one.name} ${one['load-balancers']}`} none=${filter ? 'No matching certificates.' : whyNone}
+        rowKey=${one => `${one.name} ${one.source} ${one['load-balancers']}`}
+        none=${filter ? 'No matching certificates.' : whyNone}
         columns=${[
           ['Certificate', certificateName],
           ['Source', one => SOURCES[one.source] ?? capital(one.source)],
           ['Valid until', validity],
-          canChange && ['Actions', one => one.source === 'acme' && renewButton(one), 'actions'],
+          canChange && ['Actions', actions, 'actions'],
         ]} />
       <${Wildcards} />
+      <${SupersededUploads} isAutomatic=${isAutomatic} />
     <//>`;
 }
 

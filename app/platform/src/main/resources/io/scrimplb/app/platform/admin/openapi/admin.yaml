@@ -182,7 +182,7 @@ components:
             required: [name, source, hosts]
             properties:
               name: {type: string}
-              source: {type: string, description: "`file`, `acme`, `local-ca` or `self-signed`"}
+              source: {type: string, description: "`file`, `uploaded`, `acme`, `local-ca` or `self-signed`"}
               hosts: {$ref: "#/components/schemas/Names"}
               not-before: {$ref: "#/components/schemas/Time"}
               not-after: {$ref: "#/components/schemas/Time"}

@@ -1,0 +1,189 @@
+package io.scrimplb.app.acme.upload;
+
+import io.scrimplb.app.acme.sealed.NamedSecrets;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.api.ReplicatedReply;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.roles.balancer.BalancerCore;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements {@code /api/v1/uploaded-certificates}. No response or log line contains a key. Thread-safe. */
+final class UploadResources {
+    private static final String PATH = "/api/v1/uploaded-certificates";
+    private static final int REPLY_SECONDS = 9;
+
+    /** Maximum number of hosts that a warning names. */
+    private static final int MAX_LISTED = 10;
+
+    private static final Logger log = LoggerFactory.getLogger(UploadResources.class);
+
+    record Submission(String certificate, String key, Optional<String> replaces) {}
+
+    record Described(String name, List<String> hosts, Instant notAfter, boolean superseded) {}
+
+    record Listing(List<Described> certificates) {}
+
+    record Outcome(Described certificate, List<String> warnings) {}
+
+    private final UploadedCertificates uploads;
+    private final BalancerCore balancer;
+
+    UploadResources(UploadedCertificates uploads, BalancerCore balancer) {
+        this.uploads = uploads;
+        this.balancer = balancer;
+    }
+
+    List<Resource> resources() {
+        return List.of(
+                new Resource("GET", PATH, Access.READ, request -> list()),
+                new Resource("POST", PATH, Access.OPERATE, this::upload),
+                new Resource("DELETE", PATH + "/{name}", Access.OPERATE, this::remove));
+    }
+
+    private Reply list() {
+        return Reply.jsonLine(
+                200, new Listing(uploads.all().stream().map(this::describe).toList()));
+    }
+
+    private Reply upload(AdminRequest request) throws RequestRefusedException {
+        Submission submission = submission(request);
+        CertificateSpec added = UploadParser.parse(
+                submission.certificate(), submission.key(), balancer.clock().instant());
+        Optional<String> replaces = submission.replaces().flatMap(this::find).map(CertificateSpec::name);
+        List<CertificateSpec> replaced = Stream.concat(replaces.stream(), Stream.of(added.name()))
+                .distinct()
+                .flatMap(name -> find(name).stream())
+                .toList();
+        if (replaced.isEmpty() && uploads.all().size() >= NamedSecrets.MAX_ENTRIES) {
+            return Reply.text(
+                    409, "there are already " + NamedSecrets.MAX_ENTRIES + " uploaded certificates; remove one first");
+        }
+        var outcome = new Outcome(describe(added), uploadWarnings(added, replaced));
+        if (request.isDryRun()) {
+            return Reply.jsonLine(200, outcome);
+        }
+        log.info("{} uploads the certificate {}", request.caller().name(), added.name());
+        return await(uploads.change(replaces, Optional.of(added)), outcome);
+    }
+
+    private Reply remove(AdminRequest request) throws RequestRefusedException {
+        CertificateSpec removed = find(request.variable("name"))
+                .orElseThrow(() -> new RequestRefusedException(404, "no uploaded certificate has this name"));
+        var outcome = new Outcome(describe(removed), removalWarnings(removed));
+        if (request.isDryRun()) {
+            return Reply.jsonLine(200, outcome);
+        }
+        log.info("{} removes the uploaded certificate {}", request.caller().name(), removed.name());
+        return await(uploads.change(Optional.of(removed.name()), Optional.empty()), outcome);
+    }
+
+    private List<String> uploadWarnings(CertificateSpec added, List<CertificateSpec> replaced) {
+        List<String> warnings = new ArrayList<>();
+        TlsConfig tls = balancer.config().tls();
+        X509Certificate leaf = added.chain().get(0);
+        if (!tls.on()) {
+            Stream<String> publicHosts = balancer.certificates().routedHosts().stream()
+                    .filter(host -> !host.equals(Claims.ANY_DOMAIN) && !CertificateNames.isLocal(host));
+            warnings.add("This turns on HTTPS for all applications."
+                    + uncovered(publicHosts, added)
+                            .map(hosts -> " Browsers then refuse " + hosts
+                                    + " until you upload more certificates or turn on automatic ones.")
+                            .orElse(""));
+        }
+        for (CertificateSpec old : replaced) {
+            uncovered(hosts(old).stream(), added)
+                    .ifPresent(hosts -> warnings.add(
+                            "It replaces the certificate " + old.name() + ", but does not cover " + hosts + "."));
+        }
+        if (hosts(added).stream().anyMatch(balancer.certificates().hostsOfValid(CertificateSource.FILE)::contains)) {
+            warnings.add(
+                    "A certificate file in the configuration has one of these names too, and may be served instead.");
+        }
+        if (CertificateRegistry.isDue(added, balancer.clock().instant())) {
+            warnings.add("It expires soon, so other certificates for its names are preferred.");
+        }
+        if (added.chain().size() == 1 && !leaf.getIssuerX500Principal().equals(leaf.getSubjectX500Principal())) {
+            warnings.add(
+                    "It has no intermediate certificates. If your CA supplied any, include them, or some clients will refuse it.");
+        }
+        return warnings;
+    }
+
+    private List<String> removalWarnings(CertificateSpec removed) {
+        TlsConfig tls = balancer.config().tls();
+        if (uploads.all().size() == 1 && !tls.withUploads(false).on()) {
+            return List.of("It is the last certificate, so this turns off HTTPS for all applications.");
+        }
+        if (balancer.certificates().isSuperseded(removed)) {
+            return List.of();
+        }
+        return List.of("Browsers refuse its domains until they have another certificate"
+                + (tls.ordersCertificates() ? ", which is ordered automatically." : "."));
+    }
+
+    /** Lists the hosts that a certificate does not cover, or returns empty if it covers all. */
+    private static Optional<String> uncovered(Stream<String> hosts, CertificateSpec certificate) {
+        Set<String> covered = Set.copyOf(hosts(certificate));
+        List<String> others = hosts.filter(host -> !CertificateNames.covers(covered, host))
+                .sorted()
+                .toList();
+        return others.isEmpty() ? Optional.empty() : Optional.of(Problem.listed(others, MAX_LISTED));
+    }
+
+    private static List<String> hosts(CertificateSpec certificate) {
+        return CertificateNames.hosts(certificate.chain().get(0));
+    }
+
+    private Optional<CertificateSpec> find(String name) {
+        return uploads.all().stream()
+                .filter(upload -> upload.name().equalsIgnoreCase(name))
+                .findFirst();
+    }
+
+    private Described describe(CertificateSpec certificate) {
+        return new Described(
+                certificate.name(),
+                hosts(certificate),
+                certificate.chain().get(0).getNotAfter().toInstant(),
+                balancer.certificates().isSuperseded(certificate));
+    }
+
+    private static Reply await(CompletableFuture<Replication> change, Outcome outcome) {
+        return change.thenApply(saved -> ReplicatedReply.of(saved, outcome))
+                .completeOnTimeout(
+                        Reply.text(503, "the change has not been saved yet; try again"),
+                        REPLY_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
+    }
+
+    private static Submission submission(AdminRequest request) throws RequestRefusedException {
+        try {
+            return request.exactJson(Submission.class);
+        } catch (RequestRefusedException e) {
+            // The parser's message could quote the key.
+            throw new RequestRefusedException(400, "the body must be JSON with the PEM texts 'certificate' and 'key'");
+        }
+    }
+}
