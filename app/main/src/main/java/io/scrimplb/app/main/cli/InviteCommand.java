@@ -59,7 +59,7 @@ record InviteCommand(CommandContext context) {
                         spec,
                         "--host",
                         "HOST[:PORT][,...]",
-                        "Load balancer addresses that the new machine connects to. Default: the advertised addresses",
+                        "Load balancer addresses that the new machine connects to. Default: the advertised addresses, or in a container, a domain that it serves",
                         TokenFlags::hosts));
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.setAction(spec, () -> {

@@ -7,6 +7,9 @@ import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.TokenFlags;
@@ -17,6 +20,7 @@ import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.Claims;
@@ -30,8 +34,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -40,7 +46,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
-public record CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
+public record CredentialResources(
+        AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates) {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
@@ -61,6 +68,13 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
             Optional<String> addresses,
             Optional<String> ttl,
             Optional<String> hosts) {}
+
+    /**
+     * What a form needs to know before it asks for an invitation.
+     *
+     * @param host the domain that is used if a host is needed and none is given
+     */
+    private record InvitationDefaults(boolean needsHost, Optional<String> host) {}
 
     /** A request to list a token that {@code scrimp token create} has signed. */
     @Json.EmptyIfMissing
@@ -86,7 +100,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
      * @param command the command to run on the invited machine
      * @param dockerCommand the command to run instead if that machine has only Docker
      * @param hosts the addresses at which that machine looks for the load balancers
-     * @param warnings what must be copied to that machine before the command is run
+     * @param warnings what must be checked, or copied to that machine, before the command is run
      */
     public record Invited(
             String invitation,
@@ -118,6 +132,7 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
         return List.of(
                 new Resource("GET", TOKENS, Access.READ, request -> tokens()),
                 post(TOKENS, this::register),
+                new Resource("GET", INVITATIONS + "/defaults", Access.READ, request -> Reply.jsonLine(200, defaults())),
                 post(INVITATIONS, this::invite),
                 post("/api/v1/revocations", this::revoke),
                 post("/api/v1/secret/rotate", request -> rotate()));
@@ -204,16 +219,18 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
         }
         Duration ttl = TokenFlags.ttl(body.ttl().orElse(DEFAULT_TTL));
         Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
+        Optional<String> proposed = proposedHost(role, body.hosts());
         return access.invite(
                         body.name().orElse(""),
                         role,
                         TokenFlags.claims(body.domains(), body.ports(), body.addresses()),
                         ttl,
-                        hosts(role, body.hosts()))
+                        body.hosts().or(() -> proposed).map(TokenFlags::hosts).orElse(List.of()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
                     String arguments = IssuedCredential.label(role) + " --join " + invitation;
-                    List<String> warnings = List.of();
+                    List<String> warnings = proposed.map(CredentialResources::hostWarning).stream()
+                            .toList();
                     if (role == Role.LOAD_BALANCER) {
                         TlsConfig tls = loaded.get().config().loadBalancer().tls();
                         arguments += acmeFlag(tls.ordering());
@@ -241,24 +258,59 @@ public record CredentialResources(AccessControl access, Supplier<LoadedConfig> l
                 });
     }
 
-    /** Returns the addresses for an invitation, or an empty list to use the advertised addresses. */
-    private List<Seed> hosts(Role role, Optional<String> given) {
+    /** Returns whether the advertised address is that of a container, which other machines cannot reach. */
+    private boolean needsHost() {
         LoadedConfig config = loaded.get();
-        if (!ContainerBridges.IS_BRIDGED || config.isSet("advertise-address") || config.isSet("resolver")) {
-            return given.map(TokenFlags::hosts).orElse(List.of());
+        return ContainerBridges.IS_BRIDGED && !config.isSet("advertise-address") && !config.isSet("resolver");
+    }
+
+    private InvitationDefaults defaults() {
+        if (!needsHost()) {
+            return new InvitationDefaults(false, Optional.empty());
         }
-        String unknown = "this container does not know the address of its machine; ";
-        if (role == Role.LOAD_BALANCER) {
-            throw new IllegalArgumentException(unknown + "set SCRIMP_ADVERTISE_ADDRESS to it, and publish port 9999");
+        Optional<String> consoleDomain = loaded.get().config().loadBalancer().sections(RoutingHints.class).stream()
+                .flatMap(hints -> hints.consoleDomain().stream())
+                .findFirst();
+        return new InvitationDefaults(
+                true,
+                consoleDomain.or(() ->
+                        publicDomain(certificates.routedHosts(), certificates.hostsOfValid(CertificateSource.ACME))));
+    }
+
+    /** Chooses a public domain. One with its own automatic certificate is preferred, because the CA has usually reached us there. */
+    static Optional<String> publicDomain(Set<String> hosts, Set<String> certified) {
+        return hosts.stream()
+                .filter(host -> host.contains(".") && !host.startsWith("*"))
+                .filter(host -> !CertificateNames.isLocal(host)
+                        && IpLiteral.parseHost(host).isEmpty())
+                .min(Comparator.comparing((String host) -> !certified.contains(host))
+                        .thenComparing(Comparator.naturalOrder()));
+    }
+
+    /** Returns the domain to put into an invitation, or empty if the given or the advertised addresses will do. */
+    private Optional<String> proposedHost(Role role, Optional<String> given) {
+        String unknown = "this container does not know the address of its machine";
+        if (needsHost() && role == Role.LOAD_BALANCER) {
+            throw new IllegalArgumentException(
+                    unknown
+                            + ", which another load balancer needs; set SCRIMP_ADVERTISE_ADDRESS in .env to that IP address, and run 'docker compose up -d'");
         }
-        Stream<String> consoleDomains = config.config().loadBalancer().sections(RoutingHints.class).stream()
-                .flatMap(hints -> hints.consoleDomain().stream());
-        return TokenFlags.hosts(
-                given.or(consoleDomains::findFirst)
+        if (!needsHost() || given.isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                defaults()
+                        .host()
                         .orElseThrow(
                                 () -> new IllegalArgumentException(
                                         unknown
-                                                + "publish port 9999, and run 'scrimp invite --host HOST' with the machine's address or one of your domains")));
+                                                + ", and serves no public domain yet; enter the address on the console's Machines page, or run 'scrimp invite --host HOST'")));
+    }
+
+    private static String hostWarning(String host) {
+        return "The machine will connect to port 9999 of " + host
+                + ", which must lead here, and does not through Cloudflare's proxy."
+                + " To choose another address, use the console's Machines page or 'scrimp invite --host HOST'.";
     }
 
     /**

@@ -4,9 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.platform.config.TlsConfig;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class InvitationCommandTest {
+    @Test
+    void theProposedHostIsAPublicDomainAndPreferablyOneWithAnAutomaticCertificate() {
+        assertThat(CredentialResources.publicDomain(
+                        Set.of("*", "*.example.com", "nas", "nas.lan", "10.0.0.1"), Set.of()))
+                .isEmpty();
+        assertThat(CredentialResources.publicDomain(Set.of("a.example.com", "b.example.com"), Set.of("b.example.com")))
+                .hasValue("b.example.com");
+    }
+
     @Test
     void theEmailAddressIsQuotedForTheShell() {
         var ordering = new TlsConfig.Ordering(Optional.of("o'$hea@example.com"), Optional.empty());

@@ -66,6 +66,7 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import java.time.Clock;
@@ -78,6 +79,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -325,7 +327,7 @@ public final class BalancerCore {
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         return Feature.onOpen(to -> {
-            to.addResources(new CredentialResources(access, config::loaded).resources());
+            to.addResources(new CredentialResources(access, config::loaded, certificates).resources());
             revocations.begin(registry);
         });
     }
@@ -594,6 +596,7 @@ public final class BalancerCore {
     }
 
     private List<SpecProblem> applySpec(ProxySpec spec) {
+        certificates.setRoutedHosts(spec.routes().stream().map(RouteSpec::host).collect(Collectors.toSet()));
         return specTarget == null ? proxy.apply(spec) : specTarget.apply(spec);
     }
 

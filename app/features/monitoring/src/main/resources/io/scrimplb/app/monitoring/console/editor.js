@@ -7,6 +7,7 @@ import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { FixedRoute, Https, PlacePicker, RouteFields } from './editor-route.js';
 import { Access, Health, ResponseHeaders } from './editor-settings.js';
 import { quoted, words, yaml } from './format.js';
+import { useInvitationHost } from './machines.js';
 import { flagOf, hasChecks, isDocument, isFile, routeOf, settingsOf, speaksHttp } from './settings.js';
 import {
   applicationLink,
@@ -118,6 +119,7 @@ function Form({ start, onPrepared }) {
   const remote = place === 'new' || place === 'machine';
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic);
   const wantsHttps = offersHttps && values.https;
+  const { hosts, needed, hostField } = useInvitationHost(words(values.domains).find(isPublic));
   const lack = missing(values, start, wantsHttps);
   const ready = !lack && !busy;
 
@@ -129,7 +131,7 @@ function Form({ start, onPrepared }) {
     try {
       const steps = await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
-      const invitation = place === 'new' ? await send('POST', 'invitations', {}) : undefined;
+      const invitation = place === 'new' ? await send('POST', 'invitations', { hosts }) : undefined;
       if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
       if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
       else location.hash = applicationLink(name);
@@ -145,7 +147,7 @@ function Form({ start, onPrepared }) {
   const route =
     place === 'elsewhere' && start.application
       ? html`<${FixedRoute} application=${start.application} />`
-      : html`<${RouteFields} ...${section} />`;
+      : html`<${RouteFields} ...${section} />${place === 'new' && needed && hostField}`;
   const action = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
   const removal = html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`;
   return html`

@@ -130,9 +130,29 @@ export const Invitation = ({
 export const Progress = ({ done, waiting }) =>
   html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
 
+/**
+ * The address for an invitation, and the field that changes it.
+ *
+ * @param {string} [fallback] is proposed if the load balancer knows neither its address nor a domain
+ */
+export function useInvitationHost(fallback = '') {
+  const defaults = useResource('invitations/defaults', 60000).data;
+  const [typed, setTyped] = useState(/** @type {string | null} */ (null));
+  const needed = defaults?.['needs-host'];
+  const value = typed ?? defaults?.host ?? (needed ? fallback : '');
+  const hint = needed
+    ? `A domain or an IP address. Its port 9999 must reach this machine, which it does not through Cloudflare's proxy.`
+    : 'Only if the new machine cannot reach the usual address, for example because of NAT.';
+  const hostField = html`
+    <${Field} name="hosts" label="Address of this load balancer${needed ? '' : ' (optional)'}" required=${needed}
+      hint=${hint} value=${value} onChange=${setTyped} />`;
+  return { hosts: value.trim() || undefined, needed, hostField: defaults && hostField };
+}
+
 /** @param {{ machines: Api.Machine[] }} props */
 function AddMachine({ machines }) {
   const [values, field] = useFields({ name: '', role: 'backend' });
+  const { hosts, hostField } = useInvitationHost();
   const [{ invitation, before = [], error }, setState] = useState(
     /** @type {{ invitation?: Api.Invitation, before?: string[], error?: Error }} */ ({}),
   );
@@ -142,7 +162,7 @@ function AddMachine({ machines }) {
   /** @param {Event} event */
   function invite(event) {
     event.preventDefault();
-    send('POST', 'invitations', { role: values.role, ...(values.name && { name: values.name }) }).then(
+    send('POST', 'invitations', { role: values.role, hosts, ...(values.name && { name: values.name }) }).then(
       made => setState({ invitation: made, before: machines.map(one => one.id ?? one.name) }),
       failure => setState({ error: failure }),
     );
@@ -163,6 +183,7 @@ function AddMachine({ machines }) {
             <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
             <${Select} label="It will" options=${ROLES} ...${field('role')} />
           </div>
+          ${hostField}
           <${Failure} error=${error} />
           <div class="buttons"><button class="main">Show the command</button></div>
         </form>`

@@ -98,6 +98,21 @@ paths:
         "200": {$ref: "#/components/responses/CredentialChange"}
         "202": {$ref: "#/components/responses/CredentialChange"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/invitations/defaults:
+    get:
+      summary: The address that an invitation gets unless you name one
+      responses:
+        "200":
+          description: The default
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [needs-host]
+                properties:
+                  needs-host: {type: boolean, description: Whether this is a container that does not know the address of its machine}
+                  host: {type: string, description: "The domain that it uses instead, if it serves a suitable one"}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/revocations:
     post:
       summary: Revoke a machine, an invitation or a token. If its holder knows the cluster secret, the secret is rotated
