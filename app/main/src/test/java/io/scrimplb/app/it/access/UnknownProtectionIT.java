@@ -1,6 +1,7 @@
 package io.scrimplb.app.it.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +13,7 @@ import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -108,7 +110,7 @@ class UnknownProtectionIT {
         members.start("lb2");
 
         awaitStatus("lb1", "/", 403);
-        awaitProblem("lb2", "The configuration file of lb1 restricts access to all applications with 'allow'");
+        awaitProblem("lb2", "The configuration file of lb1 restricts access to all applications with");
         awaitStatus("lb2", "/", 503);
         assertThat(get("lb2", "/").headers()).containsEntry("x-scrimp-error", "closed");
         assertThat(forwards(tcpPort)).isFalse();
@@ -125,6 +127,8 @@ class UnknownProtectionIT {
         members.reload("lb2");
         awaitStatus("lb2", "/", 200);
         assertThat(forwards(tcpPort)).isTrue();
+        awaitProblem("lb1", "default-filters-differ");
+        awaitProblem("lb2", "default-filters-differ");
         second.remove("allow");
         members.reload("lb2");
         awaitStatus("lb2", "/", 200);
@@ -132,10 +136,44 @@ class UnknownProtectionIT {
         first.put("allow", "192.0.2.3");
         members.reload("lb1");
         awaitStatus("lb2", "/", 503);
+        awaitProblem("lb2", "'scrimp reopen defaults' on lb2");
+        members.call("lb2", "POST", "reopenings", "{\"route\": \"defaults\"}");
+        awaitStatus("lb2", "/", 200);
+        awaitStatus("lb1", "/", 403);
+        first.put("allow", "192.0.2.4");
+        members.reload("lb1");
+        awaitStatus("lb2", "/", 503);
         first.remove("allow");
         members.reload("lb1");
         awaitStatus("lb1", "/", 200);
         awaitStatus("lb2", "/", 200);
+        Waiting.promptly("the warning ends", () -> !problems("lb1").contains("default-filters"));
+    }
+
+    @Test
+    void aContainerThatCannotBeAddedLeavesNoClosedRoute() throws Exception {
+        members.config("lb1")
+                .withObject("/load-balancer-config/docker")
+                .put("socket", "unix:" + containers.socket("lb1"));
+        members.start("lb1");
+        members.invite("lb2", "lb1");
+        members.start("lb2");
+        String wanted = """
+                {"application": "blog=%d,a.test", "settings": {"container": "aa", "listen-port": %d, %s}}
+                """;
+
+        try (var taken = new ServerSocket(0)) {
+            String body = wanted.formatted(containers.port, taken.getLocalPort(), ALLOW);
+            assertThatThrownBy(() -> members.call("lb1", "POST", "local-applications", body))
+                    .hasMessageContaining("" + taken.getLocalPort());
+        }
+
+        for (String balancer : List.of("lb1", "lb2")) {
+            Waiting.promptly(
+                    "blog is gone",
+                    () -> members.status(balancer).path("applications").isEmpty());
+            assertThat(members.call(balancer, "GET", "closed-routes", "")).doesNotContain("a.test");
+        }
     }
 
     @Test

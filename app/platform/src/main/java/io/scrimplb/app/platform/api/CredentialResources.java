@@ -228,7 +228,7 @@ public record CredentialResources(
                         body.hosts().or(() -> proposed).map(TokenFlags::hosts).orElse(List.of()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
-                    String arguments = IssuedCredential.label(role) + " --join " + invitation;
+                    String arguments = IssuedCredential.label(role) + " --join " + QuotedText.forShell(invitation);
                     List<String> warnings = proposed.map(CredentialResources::hostWarning).stream()
                             .toList();
                     if (role == Role.LOAD_BALANCER) {

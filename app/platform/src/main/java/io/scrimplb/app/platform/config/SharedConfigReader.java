@@ -66,6 +66,7 @@ public final class SharedConfigReader {
     private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
+    private Lineage defaultsLineage;
     private Optional<String> acmeEmail;
 
     /**
@@ -96,6 +97,7 @@ public final class SharedConfigReader {
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
+        defaultsLineage = config.defaultsLineage();
         acmeEmail = config.acmeEmail();
     }
 
@@ -132,6 +134,7 @@ public final class SharedConfigReader {
                 staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
+                defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
             }
             default -> {
@@ -175,7 +178,8 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideLineages),
+                new SharedConfig(
+                        defaults, applications, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 
@@ -316,8 +320,9 @@ public final class SharedConfigReader {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
         List<String> replaced = values.find(FilterSchema.REPLACE).orElse(List.of());
+        Map<String, String> hashes = values.find(FilterSchema.REPLACED_HASHES).orElse(Map.of());
         if (!faulty) {
-            return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, true);
+            return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, hashes, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
         valid.entrySet().removeIf(entry -> !isValid(new Mapping(written.origin(), Map.ofEntries(entry))));
@@ -325,7 +330,7 @@ public final class SharedConfigReader {
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);
         return new SettingsDocument(
-                SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, complete);
+                SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, hashes, complete);
     }
 
     private static boolean isValid(Mapping settings) {

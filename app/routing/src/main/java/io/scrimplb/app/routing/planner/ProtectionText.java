@@ -1,20 +1,26 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AccessSpec;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Describes access filters in the operator's words, without user names or secrets. Stateless. */
+/** Describes access filters in the operator's words, without secrets. Stateless. */
 final class ProtectionText {
 
     /** Maximum length of a summary, because each guard stores one for each of its sources. */
     private static final int MAX_CHARS = 120;
+
+    /** Maximum number of users, and of networks, that are named for one filter. The others are counted. */
+    private static final int MAX_ADMITTED = 200;
 
     private ProtectionText() {}
 
@@ -35,6 +41,28 @@ final class ProtectionText {
         return filter instanceof AccessSpec access ? access.summary() : "a fixed refusal";
     }
 
+    /** Returns a sentence for each filter that names whom it admits. Each sentence begins with a space. */
+    static String admitted(List<FilterSpec> filters) {
+        StringBuilder text = new StringBuilder();
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof AllowSpec allow) {
+                text.append(admitted("Networks", allow.networks(), filter));
+            } else if (filter.unconditional() instanceof AuthSpec auth) {
+                text.append(admitted(
+                                "Users", auth.users().keySet().stream().sorted().toList(), filter))
+                        .append(admitted("Users", auth.emails(), filter))
+                        .append(admitted("Groups", auth.groups(), filter));
+            }
+        }
+        return UntrustedText.printable(text.toString());
+    }
+
+    private static String admitted(String kind, List<String> names, FilterSpec filter) {
+        return names.isEmpty()
+                ? ""
+                : " " + kind + " admitted" + condition(filter) + ": " + Problem.listed(names, MAX_ADMITTED) + ".";
+    }
+
     private static String condition(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
             return "";
@@ -53,9 +81,19 @@ final class ProtectionText {
                         .noneMatch(other ->
                                 other.hash().equals(protection.hash()) && other.timeMillis() > protection.timeMillis()))
                 .map(protection -> (protection.summary().isEmpty() ? "access filters" : protection.summary()) + " from "
-                        + place(protection))
+                        + place(protection) + outerSettings(protection))
                 .distinct()
                 .collect(Collectors.joining(" and "));
+    }
+
+    private static String outerSettings(Protection protection) {
+        return protection.protectedBy().stream()
+                .map(setting -> switch (setting) {
+                    case DOCKER_CONSTRAINT -> " and docker.constraint";
+                    case DOCKER_ENTRYPOINTS -> " and docker.entrypoints";
+                    case CONFIGURATION_FILE -> " and the configuration file";
+                })
+                .collect(Collectors.joining());
     }
 
     /** Reads a {@link Definition#identity}. */

@@ -19,6 +19,7 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -71,7 +72,7 @@ class GuardsTest {
     }
 
     private String followHint() {
-        Matcher hint = Pattern.compile("'scrimp reopen (\\S+)'")
+        Matcher hint = Pattern.compile("'scrimp reopen \"?([^\\s\"]+)\"?'")
                 .matcher(cluster.problems().toString());
         assertThat(hint.find()).as("a hint in %s", cluster.problems()).isTrue();
         return reopen("lb", hint.group(1));
@@ -217,6 +218,26 @@ class GuardsTest {
         assertThat(followHint()).startsWith("admin");
         assertThat(run("one", container("admin", URL, partial.replace("0.", "1."), 1)))
                 .startsWith("admin");
+    }
+
+    @Test
+    void aGuardOfAnEarlierBuildLoadsAndLearnsThatAConstraintSetIt() throws Exception {
+        Application plain = container("admin", URL, ALLOW, 1);
+        var earlier = new TestCluster();
+        earlier.backend("one", plain).registry.spec();
+        String saved = Json.text(earlier.guards.get(0)).replaceAll(",\"filters\":\\[.*?]", "");
+        assertThat(saved).doesNotContain("filters", "protected-by");
+        cluster.registry.mergeGuards(List.of(Json.read(Json.parse(saved), Guard.class)));
+        assertThat(answer()).isEqualTo("503");
+
+        Origin constrained = plain.origin().withConsulted(Origin.OuterSetting.DOCKER_CONSTRAINT, true);
+        assertThat(run("one", plain.withOrigin(constrained))).isEqualTo("admin protected");
+
+        assertThat(run("one", container("admin", URL, OPEN, 2))).isEqualTo("503");
+        assertThat(run("one", container("admin", URL, "{\"filters\": [{\"deny\": \"10.0.0.1\"}]}", 3)))
+                .isEqualTo("503");
+        assertThat(cluster.problems().toString()).contains("docker.constraint");
+        assertThat(followHint()).isEqualTo("admin open");
     }
 
     @Test
@@ -578,10 +599,15 @@ class GuardsTest {
     }
 
     @Test
-    void aProtectedFileCanBeRestoredWithItsOldTime() {
-        run("one", file("admin", URL, OTHER_ALLOW, 11));
+    void aFileThatIsRestoredWithItsOldTimeServesOnlyIfItHasAllRecordedFilters() {
+        String both = "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}";
+        run("one", file("admin", URL, ALLOW, 12));
+        assertThat(run("one", file("admin", URL, both, 11))).isEqualTo("admin protected");
 
-        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+        assertThat(run("one", ADMIN)).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("503");
+
+        assertThat(followHint()).isEqualTo("admin protected");
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.scrimplb.app.hosting.containers.engine.Image;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Backoff;
@@ -27,6 +28,7 @@ import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -123,7 +125,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private final Worker worker = Worker.named("containers");
     private final CompletableFuture<Boolean> settled = new CompletableFuture<>();
     private volatile Map<String, List<String>> byApplication = Map.of();
-    private volatile List<String> unconfirmedRoutes = List.of();
+    private volatile UnconfirmedRoutes unconfirmedRoutes = UnconfirmedRoutes.NONE;
     private volatile List<Container> containers = List.of();
     private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
 
@@ -227,6 +229,24 @@ public final class ContainerWatcher implements AutoCloseable {
                 .toList();
     }
 
+    /**
+     * Returns the name of the only other container that a host stands for. Returns empty while the engine is away.
+     *
+     * @param addresses what the host resolves to. If there are none, the host must be the container's name, which does
+     *     not resolve outside the engine's networks or while the container is stopped
+     */
+    public Optional<String> containerAt(String host, List<InetAddress> addresses) {
+        List<Container> others = otherContainers();
+        List<Container> found = addresses.isEmpty()
+                ? others.stream()
+                        .filter(container -> container.name().equalsIgnoreCase(host))
+                        .toList()
+                : new AddressHolders(others).holdersOf(addresses);
+        return found.size() == 1 && !hasEngineOutage()
+                ? Optional.of(found.get(0).name())
+                : Optional.empty();
+    }
+
     /** Returns all containers of the engine, with or without labels. */
     public List<Container> containers() {
         return containers;
@@ -268,9 +288,9 @@ public final class ContainerWatcher implements AutoCloseable {
         });
     }
 
-    /** Describes the routes that Traefik's labels will publish after {@link #confirm}. */
-    public List<String> unconfirmedRoutes() {
-        return unconfirmedRoutes;
+    /** Describes the routes that Traefik's labels will publish after {@link #confirm}, with the given defaults. */
+    public List<String> unconfirmedRoutes(ApplicationDefaults defaults) {
+        return unconfirmedRoutes.lines(defaults);
     }
 
     /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
@@ -489,6 +509,8 @@ public final class ContainerWatcher implements AutoCloseable {
             }
         } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
             table.signalled(id, Container.signal(signal.orElse("")), clock.instant());
+        } else if (action.equals("disconnect")) {
+            table.doubt(id);
         }
         toInspect.add(id);
         update();
@@ -517,7 +539,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 problems.add(HostingProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
         problems.addAll(result.problems());
         byApplication = result.containers();
-        unconfirmedRoutes = firstScanDone ? table.confirmationLines() : List.of();
+        unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
         targetAddresses = table.targetAddresses();
         List<?> next = List.of(result.applications(), problems, targetAddresses);
@@ -582,9 +604,13 @@ public final class ContainerWatcher implements AutoCloseable {
         boolean current = !staleInspections.remove(id);
         if (failure != null) {
             undescribed.put(id, reason(failure));
+            table.doubt(id);
         } else if (description.isEmpty()) {
             table.remove(id, clock.instant());
         } else if (current) {
+            if (firstScanDone) {
+                toInspect.addAll(table.contradictedBy(description.get().container()));
+            }
             table.put(description.get().container(), description.get().image(), clock.instant());
             table.setOwnNetwork(networks().ownNetwork(table.containers()).map(Container.Network::name));
         }
