@@ -52,6 +52,7 @@ class ConsoleFormsIT {
         assertThat(browser.text(DIALOG)).contains("Valid until", "turns on HTTPS", "blog.example.com");
         inspect("upload-checked");
         activate("Upload");
+        browser.awaitText("#notice", "saved");
         browser.awaitText("#certificates", "Uploaded");
         inspect("upload-listed");
 
