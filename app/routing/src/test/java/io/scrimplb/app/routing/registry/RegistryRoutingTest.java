@@ -10,6 +10,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.planner.RegistryProblem;
@@ -111,6 +112,26 @@ class RegistryRoutingTest {
                         "application blog: The application is set up for a.example.com:8080/, but application legacy"
                                 + " takes precedence there. Hint: Give one of the two applications another domain,"
                                 + " path or port.");
+    }
+
+    @Test
+    void aContainerThatLosesItsRouteToAFileIsToldWhereToRemoveThatFile() {
+        cluster.backend("server", Definitions.file("old", "a.example.com/", Definitions.OPEN, 1));
+        cluster.backend("home", Definitions.container("cloud", "a.example.com/", Definitions.OPEN, 2));
+        assertThat(cluster.problems()).singleElement().asString().contains("run 'scrimp remove old' on server");
+
+        cluster.announce("server");
+        assertThat(cluster.routes()).containsExactly("8080 a.example.com / cloud");
+    }
+
+    @Test
+    void aContainerThatIsLeftOutForADeadEntryOfItsNameIsToldToRemoveThatEntry() {
+        Application entry = Definitions.file("cloud", "a.example.com/", Definitions.ALLOW, 1)
+                .withOrigin(new Origin(Origin.Kind.DOCUMENT, "cloud", 1));
+        cluster.registry.setStaticApplications(List.of(new StaticBackend(entry, List.of())));
+        cluster.backend("home", Definitions.container("cloud", "a.example.com/", Definitions.OTHER_ALLOW, 2));
+        assertThat(cluster.problems())
+                .anyMatch(problem -> problem.contains("run 'scrimp remove cloud' on a load balancer"));
     }
 
     @Test

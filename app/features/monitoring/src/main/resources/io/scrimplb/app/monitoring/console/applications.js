@@ -24,7 +24,7 @@ import {
 export const PAGE_SIZE = 25; // applications
 
 /** @type {Record<string, string>} */
-const ISSUERS = { acme: 'Automatic', 'local-ca': 'Local CA' };
+const ISSUERS = { acme: 'Automatic', uploaded: 'Uploaded', 'local-ca': 'Local CA' };
 
 /** @param {Api.Application} application */
 function domain(application) {

@@ -6,6 +6,7 @@ import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { FixedRoute, Https, PathAndPort, RouteFields } from './editor-route.js';
 import { Access, Health, ResponseHeaders } from './editor-settings.js';
 import { quoted, words, yaml } from './format.js';
+import { useInvitationHost } from './machines.js';
 import {
   flagOf,
   hasChecks,
@@ -131,6 +132,7 @@ function Form({ start, onPrepared }) {
   const remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic);
   const wantsHttps = offersHttps && values.https;
+  const { hosts, needed, hostField } = useInvitationHost(words(values.domains).find(isPublic));
   const lack = missing(values, start, wantsHttps);
   const ready = !lack && !busy;
 
@@ -147,7 +149,7 @@ function Form({ start, onPrepared }) {
     try {
       const steps = await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
-      const invitation = place === 'new' ? await send('POST', 'invitations', {}) : undefined;
+      const invitation = place === 'new' ? await send('POST', 'invitations', { hosts }) : undefined;
       if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
       if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
       else location.hash = applicationLink(name);
@@ -163,7 +165,7 @@ function Form({ start, onPrepared }) {
   const route =
     place === 'elsewhere' && start.application
       ? html`<${FixedRoute} application=${start.application} />`
-      : html`<${RouteFields} ...${section} />`;
+      : html`<${RouteFields} ...${section} />${place === 'new' && needed && hostField}`;
   const action = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
   const { path, listenPort, headers, check } = start.values;
   const hasMore = Boolean(path || headers.length || check || (listenPort && !takesWholePort(start.values)));
