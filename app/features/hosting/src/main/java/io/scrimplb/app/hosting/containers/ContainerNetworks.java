@@ -148,7 +148,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
 
     /** Returns whether there is an address for any port of the container, whether or not it listens there. */
     boolean reaches(Container container, Collection<Container> all) {
-        Container.Networking networking = new AddressHolders(all).holderFor(container).orElse(container).networking();
+        Container.Networking networking =
+                new AddressHolders(all).holderFor(container).orElse(container).networking();
         return !to(container, ANY_PORT, false, all).isEmpty()
                 || networking.published().keySet().stream()
                         .anyMatch(port -> !to(container, port, false, all).isEmpty())
