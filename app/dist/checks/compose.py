@@ -1,6 +1,7 @@
 """For compose.sh.
 
 compose.py serve ADDRESS PORT       answers with the client's address, slowly at /slow, and accepts WebSockets
+           [CERTIFICATE KEY]        with TLS
 compose.py outage ADDRESS HOST FILE holds a WebSocket open, and creates FILE. Once the WebSocket has been closed and
                                     requests succeed again, prints the times of the answers around the longest pause
 compose.py memory ROOT MB FILE      samples the anonymous memory of the machine at ROOT. Writes its peak to FILE, and
@@ -32,6 +33,15 @@ class Application(http.server.BaseHTTPRequestHandler):
         if self.path == "/slow":
             time.sleep(10)
         self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
+
+
+def serve(address, port, *certificate_and_key):
+    server = http.server.ThreadingHTTPServer((address, int(port)), Application)
+    if certificate_and_key:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*certificate_and_key)
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+    server.serve_forever()
 
 
 def request(address, host, headers=""):
@@ -106,6 +116,6 @@ def memory(root, megabytes, result):
 if sys.argv[1] == "memory":
     memory(*sys.argv[2:])
 elif sys.argv[1] == "serve":
-    http.server.ThreadingHTTPServer((sys.argv[2], int(sys.argv[3])), Application).serve_forever()
+    serve(*sys.argv[2:])
 else:
     outage(*sys.argv[2:])

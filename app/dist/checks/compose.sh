@@ -24,6 +24,7 @@ check_compose() {
   check_compose_second_machine
   check_health_check_cost
   check_compose_upgrade
+  check_console_tasks
   shut_down home
   shut_down server
   ip -n internet link delete server
@@ -152,7 +153,7 @@ inspect_on_server() { on server docker inspect --format "{{$2}}" "$1"; }
 
 check_compose_start() {
   (($(wc -l <"$docker/compose.yaml") <= 22)) || fail "compose.yaml has more than 22 lines"
-  # The start must accept a network that Compose has not created. 'home' starts without one.
+  # The start must accept a network that Compose has not created. check_console_tasks starts without one.
   quietly on server docker network create web
   patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
   has_class_archive "the load balancer" "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"

@@ -1,0 +1,141 @@
+# shellcheck shell=bash
+# The end of the part 'compose': a new user starts as README.md says, and then works in Chromium. The terminal serves only
+# to log in and to paste the invitation. A visitor on the internet checks the result of each task.
+
+check_console_tasks() {
+  local session driver
+  reset_compose_machines
+  quietly type_on server "cd ~/scrimp-lb
+    $(perl -0777 -ne 'print $1 if /^### With Docker Compose.*?^```sh\n(.*?)^```/ms' "$top/README.md")"
+  start_user_containers
+  # The server's network stands in for the SSH tunnel.
+  nsenter --net=/run/netns/server chromedriver --port=9515 &>/dev/null &
+  driver=$!
+  await "ChromeDriver" in_network server bash -c ': </dev/tcp/127.0.0.1/9515'
+  session=$(in_network server python3 "$checks/browser.py" start)
+  browse visit "$(grep -o 'http://127.0.0.1:9494/#/login/.*' "$work/server/output")"
+  check_adding_site
+  check_uploading_certificate
+  check_self_signed_target
+  check_copying_password
+  check_taking_offline
+  check_adding_machine
+  browse close
+  kill $driver
+}
+
+# Leaves the images, Docker's settings and the settings for Pebble.
+reset_compose_machines() {
+  local name
+  for name in home server; do
+    quietly on $name sh -ec 'docker ps -aq | xargs -r docker rm --force; docker volume prune --all --force; docker network prune --force'
+  done
+  rm -f "$work/server/root$compose_directory"/{.env,config/apps.d/*.yaml}
+}
+
+# The user's applications, none of which is served yet.
+start_user_containers() {
+  quietly on server docker run --detach --name cloud --network web nginx
+  quietly on server docker run --detach --name stray nginx
+  quietly on home docker run --detach --name photos --label scrimp.domains=photos.example.com nginx
+}
+
+browser() { in_network server timeout "$patience" python3 "$checks/browser.py" "$session" "$@"; }
+
+# browse ACTION ARGUMENT...: waits until the action is possible.
+browse() { await "the browser: $*" browser "$@"; }
+
+# shows SELECTOR TEXT
+shows() { [[ $(browser read "$1" | tee -a /dev/stderr) == *"$2"* ]]; }
+
+# choose_in_row DOMAIN ENTRY_OF_MENU
+choose_in_row() {
+  browse click 'nav [href="#/"]'
+  browse press "Actions for $1"
+  browse press "$2"
+}
+
+# make_self_signed DOMAIN: writes $work/DOMAIN.crt and $work/DOMAIN.key.
+make_self_signed() {
+  quietly openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj "/CN=$1" -addext "subjectAltName=DNS:$1" \
+    -keyout "$work/$1.key" -out "$work/$1.crt"
+}
+
+check_adding_site() {
+  browse press 'Add your first application'
+  browse fill '[name=domains]' cloud.example.com
+  browse click '[name=place][value=container]'
+  browse click '[name=container] [value=stray]'
+  await "the name of the missing network" shows .caution 'needs the network web'
+  browse click '[label=Running] [value=cloud]'
+  browse click '[name=login][value=password]'
+  browse fill '[name=user-name]' anna
+  browse fill '[name=user-password]' secret
+  browse press 'Add application'
+  await "the new site" site_answers 'Hello 200' cloud.example.com --user anna:secret
+  quietly site_answers 401 cloud.example.com
+  say "in the console, a container gets a domain, a certificate and a password"
+}
+
+check_uploading_certificate() {
+  make_self_signed cloud.example.com
+  browse press Certificates
+  browse press 'Upload a certificate'
+  browse fill '[name=certificate]' "$work/cloud.example.com.crt"
+  browse fill '[name=key]' "$work/cloud.example.com.key"
+  await "the names of the certificate" shows .findings cloud.example.com
+  browse press Upload
+  await "the uploaded certificate" site_answers 401 cloud.example.com --cacert "$work/cloud.example.com.crt"
+  say "an uploaded certificate replaces the automatic one"
+}
+
+check_self_signed_target() {
+  make_self_signed nas.lan
+  in_network internet python3 "$checks/compose.py" serve 203.0.113.1 5001 "$work"/nas.lan.{crt,key} 2>/dev/null &
+  browse click 'nav [href="#/"]'
+  browse press 'Add application'
+  browse fill '[name=domains]' nas.example.com
+  browse click '[name=place][value=address]'
+  browse fill '[name=target]' https://203.0.113.1:5001
+  browse click '[name=selfSigned]'
+  browse press 'Add application'
+  await "the self-signed target" site_answers '203.0.113.1 200' nas.example.com
+  via="[$public6]" quietly site_answers '2001:db8::1 200' nas.example.com
+  say "a self-signed target is served, and sees the addresses of IPv4 and IPv6 clients"
+}
+
+check_copying_password() {
+  choose_in_row nas.example.com Edit
+  browse press 'Copy from'
+  browse click '[name=source] [value=cloud]'
+  browse press Copy
+  browse press Save
+  await "the copied password" site_answers 401 nas.example.com
+  quietly site_answers '203.0.113.1 200' nas.example.com --user anna:secret
+  await "the page of the site" shows '#settings' backend-tls.insecure
+  say "a second site gets the password of the first"
+}
+
+check_taking_offline() {
+  choose_in_row nas.example.com 'Take offline'
+  await "the question" shows dialog 'Take nas.example.com offline?'
+  browse press 'Take offline'
+  await "the site that is offline" site_answers 503 nas.example.com --user anna:secret
+  choose_in_row nas.example.com 'Put online'
+  await "the question" shows dialog 'back online?'
+  browse press 'Put online'
+  await "the site that is online again" site_answers '203.0.113.1 200' nas.example.com --user anna:secret
+  say "a site is taken offline, and put online again"
+}
+
+check_adding_machine() {
+  browse press Machines
+  browse press 'Add a machine'
+  await "the proposed domain" shows '[name=hosts]' cloud.example.com
+  browse press 'Show the command'
+  await "the invitation" shows '#add-machine' 'must be able to reach cloud.example.com:9999.'
+  quietly type_on home "$(browser read '#docker-command')"
+  await "the new machine" shows '#add-machine' 'home has joined'
+  await "the container of the new machine" site_answers 'Hello 200' photos.example.com
+  say "a machine behind NAT joins through the domain that the console proposes"
+}
