@@ -282,7 +282,8 @@ is_stolen() {
 
 # Docker gives the address of a removed container to the next one that starts.
 check_compose_reused_address() {
-  local name address end
+  local name address end file=$work/server/root$compose_directory/config/apps.d/named.yaml
+  local only_status=(--output /dev/null --write-out '%{http_code}')
   for name in aa bb; do
     # The stand-in for DNS would answer for any name.
     get --data "{\"host\": \"$name\"}" http://127.0.0.1:8055/set-servfail
@@ -291,6 +292,9 @@ check_compose_reused_address() {
     quietly type_on server "scrimp add $name=http://$name:80,$name.example.com"
     await "the container $name" site_answers "$name 200" $name.example.com
   done
+  # 'scrimp add' has saved the containers themselves. In a file, the address remains a name that Docker resolves.
+  printf 'domains: named.example.com\naddress: http://aa:80\n' >"$file"
+  await "the container by its host name" site_answers 'aa 200' named.example.com
   quietly type_on server 'echo secret | scrimp add bb --password anna'
   quietly site_answers 401 bb.example.com
   address=$(address_in aa web)
@@ -298,14 +302,22 @@ check_compose_reused_address() {
   same "the address of bb" "$address" "$(address_in bb web)"
   # The time that the load balancer has to notice.
   sleep 2
+  # This request waits 30 seconds for the container to be re-created.
+  in_background ask_site aa.example.com --max-time 60 "${only_status[@]}" >"$work/removed"
   end=$((SECONDS + 5))
   while ((SECONDS < end)); do
-    same "the answer for the removed container" 503 "$(ask_site aa.example.com --output /dev/null --write-out '%{http_code}')"
+    same "the answer for the removed host name" 503 "$(ask_site named.example.com "${only_status[@]}")"
   done
-  ! type_on server 'scrimp status aa' | grep -w ok || fail "the status calls the removed container ok"
+  await_background
+  same "the answer for the removed container" 503 "$(cat "$work/removed")"
+  for name in aa named; do
+    ! grep -w ok <<<"$(type_on server "scrimp status $name")" || fail "the status calls $name ok without its container"
+  done
   await "bb at its new address" site_answers 'bb 200' bb.example.com --user anna:secret
   quietly on server docker run --detach --name aa --network web nginx
   await "the re-created container" site_answers 'Hello 200' aa.example.com
+  await "the re-created container by its host name" site_answers 'Hello 200' named.example.com
+  rm "$file"
   quietly type_on server 'scrimp remove aa; scrimp remove bb; docker rm --force aa bb'
   say "the domain of a removed container does not lead to the container that gets its address"
 }
