@@ -23,7 +23,12 @@ import java.util.stream.IntStream;
 final class ContainerHosts implements AutoCloseable {
     private record Running(String address, TestEndpoint server) {}
 
-    private record Created(String machine, String id) {}
+    /** @param networkOwner the ID of the container that holds the address, which is usually its own */
+    private record Created(String machine, String id, String networkOwner) {
+        boolean sharesNetwork() {
+            return !id.equals(networkOwner);
+        }
+    }
 
     /** The port of all containers. */
     final int port = RefusingAddress.portForLater();
@@ -78,6 +83,7 @@ final class ContainerHosts implements AutoCloseable {
         return created.containsKey(name);
     }
 
+    /** Returns whether a container runs and has a network. */
     boolean isRunning(String name) {
         return running.containsKey(name);
     }
@@ -87,39 +93,82 @@ final class ContainerHosts implements AutoCloseable {
         String id = name + "-" + ++creations;
         ObjectNode json = ScriptedEngine.container(name, "", port, labels.toArray(String[]::new));
         json.put("Id", id).withObject("/State").put("Status", "created");
-        created.put(name, new Created(machine, id));
+        created.put(name, new Created(machine, id, id));
         engines.get(machine).run(json);
     }
 
-    /** Returns whether the container has got an address that another one had last. */
-    boolean start(String name) throws IOException {
-        Created container = created.get(name);
-        String address = IntStream.iterate(2, host -> host + 1)
-                .mapToObj(host -> "127.17." + machines.indexOf(container.machine()) + "." + host)
+    /** Like {@link #create}, for a container in the network of a VPN container, with which it starts and stops. */
+    void createBehindVpn(String name, String machine, List<String> labels) {
+        create(name + "-vpn", machine, List.of());
+        String vpn = created.remove(name + "-vpn").id();
+        String id = name + "-" + ++creations;
+        ObjectNode json = ScriptedEngine.sharingNetwork(name, vpn, port, labels.toArray(String[]::new));
+        json.put("Id", id).withObject("/State").put("Status", "created");
+        created.put(name, new Created(machine, id, vpn));
+        engines.get(machine).run(json);
+    }
+
+    /** Returns whether an address is free that this container had last on this machine. */
+    boolean hasLeftAddress(String name, String machine) {
+        return !isRunning(name)
+                && lastOwners.entrySet().stream()
+                        .anyMatch(last ->
+                                last.getValue().equals(name) && last.getKey().startsWith(networkOf(machine)));
+    }
+
+    private String networkOf(String machine) {
+        return "127.17." + machines.indexOf(machine) + ".";
+    }
+
+    /** Returns whether a stopped container would get an address that another one had last. */
+    boolean wouldTakeOverAddress(String name) {
+        return !lastOwners.getOrDefault(freeAddressFor(created.get(name)), name).equals(name);
+    }
+
+    private String freeAddressFor(Created container) {
+        return IntStream.iterate(2, host -> host + 1)
+                .mapToObj(host -> networkOf(container.machine()) + host)
                 .filter(free -> running.values().stream()
                         .noneMatch(other -> other.address().equals(free)))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    void start(String name) throws IOException {
+        Created container = created.get(name);
+        String address = freeAddressFor(container);
         TestEndpoint server = TestEndpoint.at(
                 new InetSocketAddress(address, port),
                 (request, in, out) -> TestEndpoint.reply(out, name + " " + request.target()));
         running.put(name, new Running(address, server));
         writeHosts();
         setAddress(container, address);
-        engines.get(container.machine()).start(container.id());
-        String previous = lastOwners.put(address, name);
-        return previous != null && !previous.equals(name);
+        engines.get(container.machine()).start(container.networkOwner());
+        if (container.sharesNetwork()) {
+            engines.get(container.machine()).state(container.id(), "exited", "die");
+            engines.get(container.machine()).start(container.id());
+        }
+        lastOwners.put(address, name);
     }
 
     void stop(String name) throws IOException {
+        Created container = created.get(name);
+        if (container != null && container.sharesNetwork()) {
+            engines.get(container.machine()).state(container.id(), "exited", "die");
+        }
+        stopNetworkOwner(name);
+    }
+
+    /** Stops the container that holds the address. A container behind a VPN keeps running, without a network. */
+    void stopNetworkOwner(String name) throws IOException {
         Running stopped = running.remove(name);
         if (stopped != null) {
             Created container = created.get(name);
-            engines.get(container.machine()).kill(container.id(), 9);
+            engines.get(container.machine()).kill(container.networkOwner(), 9);
             stopped.server().close();
             writeHosts();
             setAddress(container, "");
-            engines.get(container.machine()).state(container.id(), "exited", "die");
+            engines.get(container.machine()).state(container.networkOwner(), "exited", "die");
         }
     }
 
@@ -128,13 +177,16 @@ final class ContainerHosts implements AutoCloseable {
         Created container = created.remove(name);
         if (container != null) {
             engines.get(container.machine()).destroy(container.id());
+            if (container.sharesNetwork()) {
+                engines.get(container.machine()).destroy(container.networkOwner());
+            }
         }
     }
 
     private void setAddress(Created container, String address) {
         engines.get(container.machine())
                 .change(
-                        container.id(),
+                        container.networkOwner(),
                         json -> json.withObject("/NetworkSettings/Networks/bridge")
                                 .put("IPAddress", address));
     }

@@ -1,42 +1,51 @@
 package io.scrimplb.app.it.access;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import static io.scrimplb.app.it.access.Intent.CONSTRAINT;
+import static io.scrimplb.app.it.access.Intent.FILE_DEFAULTS;
+import static io.scrimplb.app.it.access.Intent.SHARED_DEFAULTS;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.access.Intent.Defect;
 import io.scrimplb.app.it.access.Intent.Definition;
 import io.scrimplb.app.it.access.Intent.Duty;
 import io.scrimplb.app.it.access.Intent.Lock;
-import io.scrimplb.app.it.access.Intent.Route;
-import io.scrimplb.app.it.access.Intent.Url;
-import io.scrimplb.app.it.rig.Admin;
-import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.io.Json;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** Performs the {@linkplain Step steps} of {@link ProtectionIT} on real processes, and tells the {@link Intent} about them. */
+/**
+ * Performs the {@linkplain Step steps} of {@link ProtectionIT} on real processes, and tells the {@link Intent} about them.
+ * The method of each step returns whether it had an effect.
+ */
 final class Installation implements AutoCloseable {
-    private static final String HASH = "$2y$04$qc6TSsua74CcVz/6rreRL.h95vYlfG4PS6MaNjyRDw0.E/ddnUcYW";
-    private static final String PASSWORD = "Authorization: Basic YW5uYTpzZWNyZXQ=\r\n";
-    private static final String OFFICE = "127.0.0.99";
-    private static final String SHARED_DEFAULTS = "defaults/applications";
-    private static final List<String> BALANCERS = List.of("lb1", "lb2");
     private static final List<String> MACHINES = List.of("lb1", "backend");
+    private static final String PUBLIC_LABEL = "public=true";
+    private static final Pattern REOPEN_HINT = Pattern.compile("scrimp reopen [\"']?(http[^\\s\"']+|defaults)");
 
     /** The time between two steps. Changes that take longer overlap with the next step. */
-    private static final Duration PACE = Duration.ofMillis(300);
+    private static final Duration PACE = Duration.ofMillis(150);
+
+    /** The time in which the product must notice that an address has changed hands. */
+    private static final Duration NOTICE = Duration.ofSeconds(2);
 
     /** An address that nobody vouches for may be used until a connection to it fails. It stays unused for this long. */
     private static final Duration VACANCY = Duration.ofSeconds(2);
@@ -44,80 +53,169 @@ final class Installation implements AutoCloseable {
     /** For how long all rules must hold before things count as calm. */
     private static final Duration STEADY = Duration.ofSeconds(1);
 
-    private static final Duration CALM_LIMIT = Duration.ofMillis(Patience.onQuietMachine(45_000));
+    private static final Duration INSPECTION_PAUSE = Duration.ofMillis(400);
+
+    /** Longer than the 30 seconds for which a deleted container keeps its place. */
+    private static final Duration CALM_LIMIT = Duration.ofSeconds(45);
+
+    /**
+     * What the operator knows about a backup of {@code lb1}.
+     *
+     * @param isOpen whether its configuration file protects nothing
+     * @param changedDocuments the documents that have been saved since
+     * @param reducedSites the sites that have lost a route since, which the backup may bring back
+     */
+    private record Backup(
+            List<Definition> definitions, boolean isOpen, Set<String> changedDocuments, Set<String> reducedSites) {}
 
     private final Intent intent = new Intent();
+    private final Path directory;
     private final ContainerHosts containers;
     private final Members members;
     private final Strangers strangers;
-    private final Map<String, String> machines = new HashMap<>(Map.of("a", "lb1", "b", "lb1"));
+    private final Duration calmLimit;
+    private final List<String> begun = new ArrayList<>();
+    private final List<Step> effective = new ArrayList<>();
 
-    /** The documents that may be on only one disk, empty if deleted. The operator saves them again if that disk is lost. */
-    private final Map<String, Optional<ObjectNode>> unreplicated = new LinkedHashMap<>();
+    private final Map<String, String> machines = new HashMap<>();
+    private final Set<String> behindVpn = new HashSet<>();
+    private final List<String> intruders = new ArrayList<>();
 
-    private final List<String> performed = new ArrayList<>();
-    private Instant vacantUntil = Instant.MIN;
-    private int renames;
+    /** For each machine, the time since a container last stopped there. */
+    private final Map<String, Supplier<Duration>> vacancies = new HashMap<>();
 
-    /** Starts {@code lb1}, and on its machine the containers {@code aa} and {@code bb} of the sites a and b. */
-    Installation(Rig rig, Path directory) throws IOException {
+    /** The machines whose containers some load balancer may have lost sight of since the last calm. */
+    private final Set<String> unwatched = new HashSet<>();
+
+    /** The content that the operator last gave to each document, empty if deleted. */
+    private final Map<String, Optional<ObjectNode>> documents = new HashMap<>();
+
+    /** The documents that may be on only one load balancer's disk. The operator saves them again if that disk is lost. */
+    private final Map<String, String> unreplicated = new LinkedHashMap<>();
+
+    /** The documents that the operator has tried to delete at a load balancer that did not have them. */
+    private final Set<String> undeleted = new HashSet<>();
+
+    /** The load balancers that may not have caught up since their invitation. */
+    private final Set<String> newcomers = new HashSet<>();
+
+    private Optional<Backup> backup = Optional.empty();
+    private boolean configLost;
+    private boolean startedWithoutConfig;
+    private boolean isCalm;
+    private int serial;
+
+    /** @param strict whether to enforce time limits. Otherwise, things only have to happen in the end */
+    Installation(Rig rig, Path directory, boolean strict) throws IOException {
+        this.directory = directory;
         containers = new ContainerHosts(directory, MACHINES);
         members = new Members(rig, directory, containers.hostsFile());
         for (String machine : MACHINES) {
             String section = machine.equals("backend") ? "/backend-config" : "/load-balancer-config";
             members.config(machine).withObject(section + "/docker").put("socket", "unix:" + containers.socket(machine));
         }
-        strangers = new Strangers(intent, members.httpPorts());
+        strangers = new Strangers(intent, members.httpPorts(), strict ? NOTICE : Patience.PATIENCE);
+        calmLimit = strict ? CALM_LIMIT : Patience.PATIENCE;
     }
 
-    /** Performs the steps and lets things calm down. Fails at the first violation of a rule. */
+    /**
+     * Starts {@code lb1} with the containers of all sites, performs the steps, and lets things calm down. Fails at the first
+     * violation of a rule.
+     */
     void run(List<Step> steps) throws Exception {
-        start("a");
-        start("b");
+        for (String site : Route.SITES) {
+            machines.put(site, "lb1");
+            start(site);
+        }
         members.start("lb1");
         for (Step step : steps) {
-            performed.add(Instant.now() + " " + step);
-            perform(step);
-            strangers.watch(PACE);
+            begun.add(Instant.now() + " " + step);
+            if (perform(step)) {
+                effective.add(step);
+                isCalm = step.word(0).matches("calm|recover");
+                step.words().stream().filter(Route.SITES::contains).forEach(strangers::attendTo);
+                strangers.watch(isCalm ? Duration.ZERO : PACE);
+            }
         }
         calm();
     }
 
     /** Returns the steps that have been begun, each with its time. */
-    List<String> performed() {
-        return performed;
+    List<String> begun() {
+        return begun;
     }
 
-    private void perform(Step step) throws Exception {
-        switch (step.word(0)) {
+    /** Returns the steps that had an effect. */
+    List<Step> effective() {
+        return effective;
+    }
+
+    private boolean perform(Step step) throws Exception {
+        return switch (step.word(0)) {
             case "define" -> define(route(step), step.word(3), step.word(4));
-            case "protect", "rename", "delete", "override" -> {
+            case "protect", "rename", "delete", "override", "break", "hide", "mend" -> {
                 Optional<Definition> present = intent.definition(route(step)).filter(this::isEditable);
-                if (present.isPresent()) {
-                    change(present.get(), step);
-                }
+                yield present.isPresent() && change(present.get(), step);
             }
+            case "add" -> add(route(step), step.word(3));
+            case "mistype" -> mistype(route(step));
             case "second-password" -> addSecondPassword(route(step), step.word(3));
-            case "move" -> move(step.word(1));
-            case "default" -> setDefault(step.word(1), step.word(2).equals("on"));
             case "reopen" -> reopen(route(step));
+            case "sweep" -> sweep(step.word(1));
             case "tidy" -> tidy(route(step));
+            case "default" ->
+                setForAll(
+                        step.word(1).equals("file") ? FILE_DEFAULTS : SHARED_DEFAULTS,
+                        step.word(2).equals("on"));
+            case "constraint" -> setForAll(CONSTRAINT, step.word(1).equals("on"));
+            case "config" -> setConfigLost(step.word(1).equals("lost"));
             case "start" -> start(step.word(1));
             case "stop" -> stop(step.word(1));
             case "remove" -> remove(step.word(1));
             case "recreate" -> recreate(step.word(1));
-            case "engine" -> containers.setEngine(step.word(1), step.word(2).equals("on"));
-            case "resolver" -> containers.setResolver(step.word(1).equals("on"));
+            case "network" -> setNetwork(step.word(1), step.word(2).equals("vpn"));
+            case "stop-vpn" -> stopVpn(step.word(1));
+            case "intrude" -> intrude(step.word(1));
+            case "move" -> move(step.word(1), step.word(2));
             case "terminate", "kill" -> halt(step.word(1), step.word(0).equals("terminate"));
             case "boot" -> boot(step.word(1));
             case "tunnel" -> setTunnel(step.word(1));
+            case "join" -> !members.isInstalled(step.word(1)) && invite(step.word(1), true);
             case "invite" -> invite(step.word(1), step.word(2).equals("reachable"));
-            case "restore" -> restore(step.word(1));
-            case "cut" -> members.links.cut(step.word(1), step.word(2));
-            case "repair" -> members.links.repair();
+            case "backup" -> backUp();
+            case "restore" ->
+                backup.isPresent() && restore(backup.get(), step.word(1).equals("same-disk"));
+            case "damage" ->
+                damage(
+                        step.word(1).equals("defaults")
+                                ? Optional.of(SHARED_DEFAULTS)
+                                : intent.definition(route(step)).map(Definition::override));
             case "calm" -> calm();
+            case "recover" -> recover();
+            default -> changeSurroundings(step);
+        };
+    }
+
+    private boolean changeSurroundings(Step step) throws IOException {
+        switch (step.word(0)) {
+            case "engine" -> {
+                unwatched.add(step.word(1));
+                containers.setEngine(step.word(1), step.word(2).equals("on"));
+            }
+            case "resolver" -> containers.setResolver(step.word(1).equals("on"));
+            case "cut" -> {
+                unwatched.addAll(MACHINES);
+                members.links.cut(step.word(1), step.word(2));
+                return members.isInstalled(step.word(1)) && members.isInstalled(step.word(2));
+            }
+            case "repair" -> members.links.repair();
+            case "linger" -> {
+                strangers.watchUntil(members.startStopwatch(), NOTICE);
+                members.runningBalancers().forEach(strangers::visitAll);
+            }
             default -> throw new IllegalArgumentException("unknown step: " + step);
         }
+        return true;
     }
 
     private static Route route(Step step) {
@@ -126,363 +224,696 @@ final class Installation implements AutoCloseable {
 
     // ---- Applications
 
-    private List<String> runningBalancers() {
-        return BALANCERS.stream().filter(members::isRunning).toList();
-    }
-
     private boolean isEditable(Definition definition) {
-        return !definition.isInConsole() || !runningBalancers().isEmpty();
+        return !definition.isInConsole() || !members.runningBalancers().isEmpty();
     }
 
-    /** Adds an application, or moves it to another kind of source. A container has labels for only one application. */
-    private void define(Route route, String form, String protection) throws Exception {
-        boolean labelsTaken = labelled(route.site())
-                .filter(other -> !other.route().equals(route))
-                .isPresent();
-        String name = intent.definition(route).map(Definition::name).orElse(firstNameOf(route));
-        Definition next =
-                definition(route, name, labelsTaken && form.equals("label") ? "file" : form, Optional.empty());
-        if (isEditable(next) && intent.definition(route).map(this::isEditable).orElse(true)) {
-            replace(withProtection(next, protection));
+    /** Adds an application, or moves it to another kind of source. New labels take the place of a container's old ones. */
+    private boolean define(Route route, String form, String protection) throws Exception {
+        String name = intent.definition(route).map(Definition::name).orElse(route.firstName());
+        Definition next = definition(route, name, form, newLock(route, protection));
+        if (!isEditable(next) || !intent.definition(route).map(this::isEditable).orElse(true)) {
+            return false;
         }
+        labelled(route.site())
+                .filter(other -> next.isInLabels() && !other.route().equals(route))
+                .ifPresent(this::forget);
+        return replace(next);
     }
 
     private Definition definition(Route route, String name, String form, Optional<Lock> lock) {
-        String machine = machines.get(route.site());
-        String source = switch (form) {
-            case "console" -> "static-backends/" + name;
-            case "label" -> machine + " container " + route.site();
-            default -> machine + " " + name + ".json";
-        };
-        return new Definition(route, name, form, source, lock);
+        return new Definition(route, name, form, machines.get(route.site()), lock, ++serial);
     }
 
-    private Definition withProtection(Definition definition, String protection) {
-        Optional<Lock> lock = protection.equals("open")
-                ? Optional.empty()
-                : Optional.of(intent.newLock(definition.route(), protection.equals("whole"), definition.source()));
-        return definition(definition.route(), definition.name(), definition.form(), lock);
+    private Optional<Lock> newLock(Route route, String protection) {
+        return protection.equals("open") ? Optional.empty() : Optional.of(intent.newLock(route, protection));
     }
 
-    private void change(Definition present, Step step) throws Exception {
-        switch (step.word(0)) {
-            case "protect" -> replace(withProtection(present, step.word(3)));
+    private boolean change(Definition present, Step step) throws Exception {
+        Route route = present.route();
+        return switch (step.word(0)) {
+            case "protect" -> replace(definition(route, present.name(), present.form(), newLock(route, step.word(3))));
             case "rename" ->
                 replace(definition(
-                        present.route(),
-                        present.route().site() + "-renamed" + ++renames,
+                        route,
+                        route.site() + "-renamed" + serial,
                         present.form(),
                         present.lock().filter(lock -> step.word(3).equals("keeping"))));
             case "override" -> override(present, step.word(3).equals("on"), step.word(4));
+            case "break" -> intent.isInForce(route) && invalidate(present);
+            case "hide" -> intent.isInForce(route) && hide(present);
+            case "mend" -> mend(present);
             default -> {
-                intent.delete(present.route());
+                forget(present);
                 erase(present);
+                yield true;
             }
-        }
+        };
     }
 
-    private void replace(Definition next) throws Exception {
+    private void forget(Definition definition) {
+        intent.delete(definition.route());
+        backup.ifPresent(made -> made.reducedSites().add(definition.route().site()));
+    }
+
+    private boolean replace(Definition next) throws Exception {
         Optional<Definition> previous = intent.definition(next.route());
         intent.define(next);
         if (previous.isPresent() && !previous.get().source().equals(next.source())) {
             erase(previous.get());
         }
         write(next);
+        return true;
     }
 
     private void write(Definition definition) throws Exception {
-        switch (definition.form()) {
-            case "console" -> save(runningBalancers().get(0), definition.source(), Optional.of(keysOf(definition)));
-            case "label" -> recreate(definition.route().site());
-            default -> Site.replace(fileOf(definition), keysOf(definition).toString());
+        if (definition.isInConsole()) {
+            save(definition.source(), Optional.of(keysOf(definition)));
+        } else if (definition.isInLabels()) {
+            recreate(definition.route().site());
+        } else {
+            Site.replace(fileOf(definition), keysOf(definition).toString());
         }
     }
 
     private void erase(Definition definition) throws Exception {
-        switch (definition.form()) {
-            case "console" -> save(runningBalancers().get(0), definition.source(), Optional.empty());
-            case "label" -> recreate(definition.route().site());
-            default -> Files.delete(fileOf(definition));
+        if (definition.isInConsole()) {
+            save(definition.source(), Optional.empty());
+        } else if (definition.isInLabels()) {
+            recreate(definition.route().site());
+        } else {
+            Files.deleteIfExists(fileOf(definition));
         }
     }
 
+    /** Misspells the key that holds the protection. The console must refuse that. */
+    private boolean invalidate(Definition definition) throws Exception {
+        if (definition.isInConsole()) {
+            String content = misspell(keysOf(definition)).toString();
+            return members.send(members.runningBalancers().get(0), "PUT", "config/" + definition.source(), content)
+                            .statusCode()
+                    >= 400;
+        }
+        intent.setDefect(definition.route(), Defect.INVALID);
+        write(definition);
+        return true;
+    }
+
+    private static ObjectNode misspell(ObjectNode keys) {
+        keys.set("filtres", keys.withArray("filters"));
+        return keys.without("filters");
+    }
+
+    /** Gives a file a name that is not read, or takes any other source away. */
+    private boolean hide(Definition definition) throws Exception {
+        intent.setDefect(definition.route(), Defect.MISSING);
+        if (definition.isInFile()) {
+            Files.move(fileOf(definition), hiddenFileOf(definition), StandardCopyOption.REPLACE_EXISTING);
+        } else if (definition.isInLabels()) {
+            remove(definition.route().site());
+        } else {
+            erase(definition);
+        }
+        return true;
+    }
+
+    private boolean mend(Definition definition) throws Exception {
+        if (definition.isInFile() && intent.has(definition.route(), Defect.MISSING)) {
+            intent.define(definition);
+            Files.move(hiddenFileOf(definition), fileOf(definition));
+            return true;
+        }
+        return !intent.isInForce(definition.route()) && replace(definition);
+    }
+
     private Path fileOf(Definition definition) {
-        String[] place = definition.source().split(" ");
-        return members.applications(place[0]).resolve(place[1]);
+        return members.applications(definition.machine()).resolve(definition.name() + ".yaml");
+    }
+
+    private Path hiddenFileOf(Definition definition) {
+        return fileOf(definition).resolveSibling(definition.name() + ".bak");
     }
 
     private ObjectNode keysOf(Definition definition) {
         Route route = definition.route();
         String container = route.site() + route.site();
-        ObjectNode keys = Site.object()
+        ObjectNode keys = settingsOf(definition)
                 .put("name", definition.name())
-                .put("domains", route.site() + ".test")
-                .put("paths", route.prefix())
-                .put("queue-timeout", "1s");
+                .put("domains", route.domain())
+                .put("paths", route.prefix());
         switch (definition.form()) {
             case "file" -> keys.put("container", container).put("port", containers.port);
-            case "label" -> keys.put("port", containers.port);
+            case "label", "public" -> keys.put("port", containers.port);
             case "dotted" -> keys.put("address", "http://" + container + ".web:" + containers.port);
             default -> keys.put("address", "http://" + container + ":" + containers.port);
         }
-        if (route.prefix().equals("/v1")) {
-            keys.put("strip-prefix", true);
-        }
-        definition.lock().ifPresent(lock -> keys.setAll(filtersOf(lock)));
-        return keys;
+        return intent.has(route, Defect.INVALID) ? misspell(keys) : keys;
+    }
+
+    private static ObjectNode settingsOf(Definition definition) {
+        ObjectNode settings = definition
+                .lock()
+                .map(Installation::filtersOf)
+                .orElseGet(Site::object)
+                .put("queue-timeout", "300ms")
+                .put("header", Inspection.REVISION_HEADER + ": " + definition.revision());
+        return definition.route().stripsPrefix() ? settings.put("strip-prefix", true) : settings;
     }
 
     private static ObjectNode filtersOf(Lock lock) {
-        ObjectNode settings = Site.object();
-        ObjectNode filter = settings.putArray("filters").addObject();
-        // With forward-password, one password can pass several checks.
-        filter.putObject("auth")
-                .put("forward-password", true)
-                .put("realm", lock.realm())
-                .putObject("users")
-                .put("anna", HASH);
+        ObjectNode filter = lock.key().filter();
         if (!lock.whole()) {
-            filter.putObject("when").put("paths", lock.route().prefix().equals("/v1") ? "/v1/admin" : "/admin");
+            filter.putObject("when").put("paths", lock.route().adminPath());
         }
+        ObjectNode settings = Site.object();
+        settings.putArray("filters").add(filter);
         return settings;
     }
 
+    private boolean canAdd(Route route) {
+        return members.isRunning("lb1")
+                && machines.get(route.site()).equals("lb1")
+                && intent.definition(route).isEmpty();
+    }
+
+    /** Adds a container by its host name, as the console and {@code scrimp add} do. They refuse a closed route. */
+    private boolean add(Route route, String protection) throws Exception {
+        if (!canAdd(route)) {
+            return false;
+        }
+        Definition added = definition(route, route.site() + "-added" + serial, "file", newLock(route, protection));
+        intent.define(added);
+        if (!requestAddition(added, "")) {
+            intent.delete(route);
+            return false;
+        }
+        return true;
+    }
+
+    /** Tries to add a protected application on a port that is in use. That must leave nothing behind. */
+    private boolean mistype(Route route) throws Exception {
+        Definition refused = definition(route, route.site() + "-mistyped", "file", newLock(route, "whole"));
+        if (!canAdd(route)) {
+            return false;
+        }
+        calm();
+        if (requestAddition(refused, "@" + members.config("lb1").path("port"))) {
+            throw new AssertionError("rule 3: " + refused + " was added on a port that is in use");
+        }
+        String closed = members.call("lb1", "GET", "closed-routes", "");
+        if (closed.contains(refused.name())) {
+            throw new AssertionError("rule 5: a refused change has left a closed route: " + closed);
+        }
+        return true;
+    }
+
+    private boolean requestAddition(Definition definition, String listenPort) throws Exception {
+        Route route = definition.route();
+        ObjectNode request = Site.object()
+                .put(
+                        "application",
+                        "%s=http://%s:%d%s,%s%s"
+                                .formatted(
+                                        definition.name(),
+                                        route.site() + route.site(),
+                                        containers.port,
+                                        listenPort,
+                                        route.domain(),
+                                        route.prefix()));
+        request.set("settings", settingsOf(definition));
+        members.send("lb1", "POST", "local-applications", request.toString());
+        return Files.exists(fileOf(definition));
+    }
+
+    private void save(String document, Optional<ObjectNode> content) throws Exception {
+        save(members.runningBalancers().get(0), document, content);
+    }
+
     private void save(String balancer, String document, Optional<ObjectNode> content) throws Exception {
+        documents.put(document, content);
+        backup.ifPresent(made -> made.changedDocuments().add(document));
+        String previous = unreplicated.put(document, balancer);
+        if (previous != null && !previous.equals(balancer)) {
+            intent.doubt();
+        }
+        undeleted.remove(document);
         if (content.isPresent()) {
             members.call(balancer, "PUT", "config/" + document, content.get().toString());
-        } else {
-            // This load balancer may not have the document yet.
-            if (members.send(balancer, "DELETE", "config/" + document, "").statusCode() >= 300) {
-                unreplicated.put(document, content);
-                return;
-            }
+        } else if (members.send(balancer, "DELETE", "config/" + document, "").statusCode() >= 300) {
+            undeleted.add(document);
         }
-        unreplicated.put(document, content);
     }
 
     /** Sets or removes a password in the console. The load balancer that acknowledges a password must enforce it. */
-    private void override(Definition definition, boolean on, String balancer) throws Exception {
-        String document = Intent.overrideOf(definition.name());
-        if (!members.isRunning(balancer) || intent.hasLockFrom(document) == on) {
-            return;
+    private boolean override(Definition definition, boolean on, String preferred) throws Exception {
+        String balancer = members.isRunning(preferred) ? preferred : peerOf(preferred);
+        if (!members.isRunning(balancer)
+                || intent.setting(definition.override()).isPresent() == on) {
+            return false;
         }
         if (!on) {
-            intent.openLocksFrom(document);
-            save(balancer, document, Optional.empty());
-            return;
+            intent.unset(definition.override());
+            save(balancer, definition.override(), Optional.empty());
+            return true;
         }
-        boolean served = isOk(definition, List.of(members.status(balancer)));
-        Lock lock = intent.newLock(definition.route(), true, document);
-        intent.add(lock);
-        save(balancer, document, Optional.of(filtersOf(lock)));
-        for (Url url : served ? intent.urlsOf(definition.route()) : List.<Url>of()) {
-            intent.enforced(balancer, new Duty(lock.realm(), url));
-            strangers.visit(balancer, members.httpPorts().get(balancer), url);
+        Route route = definition.route();
+        boolean served = intent.isInForce(route)
+                && Inspection.isFrom(definition, route.home(), strangers.get(balancer, route.home(), Key.OFFICE, true));
+        Lock lock = intent.newLock(route, "whole");
+        intent.set(definition.override(), lock);
+        save(balancer, definition.override(), Optional.of(filtersOf(lock)));
+        if (served) {
+            intent.enforced(balancer, new Duty(lock.key(), route.home()));
+            strangers.visit(balancer, route.home());
         }
+        return true;
     }
 
     /** Tries to give an application with a password a second list of users, which would lock out the users of both. */
-    private void addSecondPassword(Route route, String balancer) throws Exception {
-        Optional<Definition> locked =
-                intent.definition(route).filter(definition -> definition.lock().isPresent());
-        if (locked.isEmpty()) {
-            return;
+    private boolean addSecondPassword(Route route, String balancer) throws Exception {
+        Optional<Definition> locked = intent.definition(route)
+                .filter(definition -> definition
+                        .lock()
+                        .filter(lock -> lock.key().isPassword())
+                        .isPresent());
+        if (locked.isEmpty() || !intent.isInForce(route)) {
+            return false;
         }
         calm();
-        if (members.isRunning(balancer) && isOk(locked.get(), List.of(members.status(balancer)))) {
-            String document = Intent.overrideOf(locked.get().name());
-            String content = Site.object().put("password", "bob:" + HASH).toString();
-            var response = members.send(balancer, "PUT", "config/" + document, content);
-            if (!response.body().contains("two passwords")) {
-                throw new AssertionError("rule 3: " + document + " got a second list of users: " + response.body());
-            }
+        if (!members.isRunning(balancer) || !inspect().isOk(locked.get())) {
+            return false;
         }
+        String document = locked.get().override();
+        String content = Site.object().put("password", "bob:" + Key.HASH).toString();
+        var response = members.send(balancer, "PUT", "config/" + document, content);
+        if (!response.body().contains("two passwords")) {
+            throw new AssertionError("rule 3: " + document + " got a second list of users: " + response.body());
+        }
+        return true;
     }
 
-    /** Protects all applications, by an allow list in the file of {@code lb1} or by a password in the console. */
-    private void setDefault(String place, boolean on) throws Exception {
-        if (intent.hasLockFrom(place) == on
-                || (place.equals("console") && runningBalancers().isEmpty())) {
-            return;
+    private boolean reopen(Route route) throws Exception {
+        if (!members.isRunning("lb1")) {
+            return false;
         }
-        intent.openLocksFrom(place);
-        Lock lock = place.equals("console")
-                ? intent.newLock(Intent.EVERYWHERE, true, place)
-                : new Lock(Strangers.ALLOW_LIST, Intent.EVERYWHERE, true, Set.of(place));
-        if (on) {
-            intent.add(lock);
-        }
-        if (place.equals("console")) {
-            save(
-                    runningBalancers().get(0),
-                    SHARED_DEFAULTS,
-                    Optional.of(filtersOf(lock)).filter(filters -> on));
-            return;
-        }
-        var filters = members.config("lb1").withObject("/load-balancer-config").putArray("filters");
-        if (on) {
-            filters.addObject().put("allow", OFFICE);
-        }
-        members.reload("lb1");
+        intent.reopen(route);
+        return requestReopening("lb1", urlOf(route));
     }
 
-    private void reopen(Route route) throws Exception {
-        if (members.isRunning("lb1")) {
-            intent.reopen(route);
-            String url = "http://" + route.site() + ".test" + route.prefix();
-            members.send(
-                    "lb1", "POST", "reopenings", Site.object().put("route", url).toString());
-        }
+    private String urlOf(Route route) {
+        return "http://" + route.domain() + ":" + members.httpPorts().get("lb1") + route.prefix();
+    }
+
+    /** Runs {@code scrimp reopen *.SITE.test}, which skips the routes that a present definition would then serve. */
+    private boolean sweep(String site) throws Exception {
+        calm();
+        Route.ALL.stream()
+                .filter(route -> route.site().equals(site) && !intent.isInForce(route))
+                .forEach(intent::reopen);
+        requestReopening("lb1", "*." + site + ".test");
+        return true;
+    }
+
+    private boolean requestReopening(String balancer, String argument) throws Exception {
+        return members.send(
+                                balancer,
+                                "POST",
+                                "reopenings",
+                                Site.object().put("route", argument).toString())
+                        .statusCode()
+                == 200;
     }
 
     /** Runs {@code scrimp remove} for the first name of an application that has been renamed or deleted. That opens nothing. */
-    private void tidy(Route route) throws Exception {
-        String name = firstNameOf(route);
-        if (members.isRunning("lb1")
-                && intent.definitions().stream().map(Definition::name).noneMatch(name::equals)) {
-            members.send("lb1", "DELETE", "local-applications/" + name, "");
+    private boolean tidy(Route route) throws Exception {
+        if (!members.isRunning("lb1")
+                || intent.definitions().stream().map(Definition::name).anyMatch(route.firstName()::equals)) {
+            return false;
         }
+        members.send("lb1", "DELETE", "local-applications/" + route.firstName(), "");
+        return true;
     }
 
-    private static String firstNameOf(Route route) {
-        return route.site()
-                + (route.prefix().equals("/") ? "-root" : route.prefix().replace("/", "-"));
+    // ---- Settings for all applications
+
+    /** Sets or removes an allow list in the console, or in the file of {@code lb1}. */
+    private boolean setForAll(String source, boolean on) throws Exception {
+        boolean shared = source.equals(SHARED_DEFAULTS);
+        if (intent.setting(source).isPresent() == on
+                || (shared ? members.runningBalancers().isEmpty() : configLost)) {
+            return false;
+        }
+        boolean restarts = !shared && (source.equals(CONSTRAINT) || startedWithoutConfig) && halt("lb1", true);
+        if (!shared && intent.lostSettings().contains(FILE_DEFAULTS)) {
+            // The operator saves a file that lacks them.
+            intent.unset(FILE_DEFAULTS);
+        }
+        if (on) {
+            intent.set(source, intent.newLock(Route.EVERYWHERE, "list"));
+        } else {
+            intent.unset(source);
+        }
+        if (shared) {
+            save(source, intent.setting(source).map(Installation::filtersOf));
+        } else {
+            updateConfig();
+            members.reload("lb1");
+        }
+        return !restarts || boot("lb1");
+    }
+
+    private void updateConfig() {
+        ObjectNode section =
+                members.config("lb1").withObject("/load-balancer-config").without(FILE_DEFAULTS);
+        ObjectNode docker = section.withObject("/docker").without(CONSTRAINT);
+        intent.presentSetting(FILE_DEFAULTS).ifPresent(lock -> section.setAll(filtersOf(lock)));
+        intent.presentSetting(CONSTRAINT)
+                .ifPresent(lock -> docker.set(CONSTRAINT, filtersOf(lock).put("label", PUBLIC_LABEL)));
+    }
+
+    /** Restarts {@code lb1} without its configuration file, or with it again. */
+    private boolean setConfigLost(boolean lost) throws Exception {
+        if (configLost == lost) {
+            return false;
+        }
+        halt("lb1", true);
+        configLost = lost;
+        for (String source : List.of(FILE_DEFAULTS, CONSTRAINT)) {
+            if (lost) {
+                intent.lose(source);
+            } else {
+                intent.setting(source).ifPresent(lock -> intent.set(source, lock));
+            }
+        }
+        updateConfig();
+        return boot("lb1");
     }
 
     // ---- Containers
 
     private Optional<Definition> labelled(String site) {
         return intent.definitions().stream()
-                .filter(definition -> definition.route().site().equals(site)
-                        && definition.form().equals("label"))
+                .filter(definition -> definition.route().site().equals(site) && definition.isInLabels())
                 .findFirst();
     }
 
-    private void start(String site) throws IOException {
+    private List<String> labelsOf(Definition definition) {
+        List<String> labels = new ArrayList<>();
+        keysOf(definition)
+                .forEachEntry(
+                        (key, value) -> labels.add("scrimp." + key + "=" + (value.isArray() ? value : value.asText())));
+        if (definition.form().equals("public")) {
+            labels.add(PUBLIC_LABEL);
+        }
+        return labels;
+    }
+
+    private boolean start(String site) throws IOException {
         if (containers.isRunning(site + site)) {
-            return;
+            return false;
         }
         if (!containers.exists(site + site)) {
-            List<String> labels = new ArrayList<>();
             labelled(site)
-                    .ifPresent(definition -> keysOf(definition)
-                            .properties()
-                            .forEach(key -> labels.add("scrimp." + key.getKey() + "="
-                                    + (key.getValue().isArray()
-                                            ? key.getValue()
-                                            : key.getValue().asText()))));
-            containers.create(site + site, machines.get(site), labels);
+                    .filter(definition -> intent.has(definition.route(), Defect.MISSING))
+                    .ifPresent(intent::define);
+            List<String> labels = labelled(site).map(this::labelsOf).orElse(List.of());
+            if (behindVpn.contains(site)) {
+                containers.createBehindVpn(site + site, machines.get(site), labels);
+            } else {
+                containers.create(site + site, machines.get(site), labels);
+            }
         }
-        if (vacantUntil.isAfter(Instant.now())) {
-            strangers.watch(Duration.between(Instant.now(), vacantUntil));
-        }
-        strangers.during(() -> containers.start(site + site));
+        startContainer(site + site, machines.get(site));
+        return true;
     }
 
-    private void stop(String site) throws IOException {
-        String machine = machines.get(site);
-        if (!containers.hasEngine(machine) || !members.isRunning(machine) || members.links.isAnyCut()) {
-            vacantUntil = Instant.now().plus(VACANCY);
+    private void startContainer(String name, String machine) throws IOException {
+        if (unwatched.contains(machine) && vacancies.containsKey(machine) && containers.wouldTakeOverAddress(name)) {
+            strangers.watchUntil(vacancies.get(machine), VACANCY);
         }
+        strangers.setAge(name, () -> Duration.ZERO);
+        containers.start(name);
+        strangers.setAge(name, members.startStopwatch());
+    }
+
+    private boolean stop(String site) throws IOException {
+        boolean wasRunning = containers.isRunning(site + site);
         containers.stop(site + site);
+        vacancies.put(machines.get(site), members.startStopwatch());
+        return wasRunning;
     }
 
-    private void remove(String site) throws IOException {
+    private boolean stopVpn(String site) throws IOException {
+        if (!behindVpn.contains(site) || !containers.isRunning(site + site)) {
+            return false;
+        }
+        containers.stopNetworkOwner(site + site);
+        vacancies.put(machines.get(site), members.startStopwatch());
+        return true;
+    }
+
+    private boolean remove(String site) throws IOException {
+        boolean existed = containers.exists(site + site);
+        labelled(site)
+                .map(Definition::route)
+                .filter(intent::isInForce)
+                .ifPresent(route -> intent.setDefect(route, Defect.MISSING));
         stop(site);
         containers.remove(site + site);
+        return existed;
     }
 
-    private void recreate(String site) throws IOException {
+    private boolean recreate(String site) throws IOException {
         remove(site);
-        start(site);
+        return start(site);
     }
 
-    /** Moves a container and its application files to the other machine. */
-    private void move(String site) throws Exception {
+    private boolean setNetwork(String site, boolean vpn) throws IOException {
+        return (vpn ? behindVpn.add(site) : behindVpn.remove(site)) && recreate(site);
+    }
+
+    /** Starts containers that nobody has published, until one has the address that a site has given up. */
+    private boolean intrude(String site) throws IOException {
+        int before = intruders.size();
+        while (containers.hasLeftAddress(site + site, machines.get(site))) {
+            String name = "intruder" + intruders.size();
+            intruders.add(name);
+            containers.create(name, machines.get(site), List.of());
+            startContainer(name, machines.get(site));
+        }
+        return intruders.size() > before;
+    }
+
+    /** Moves a container and its application files to a machine. */
+    private boolean move(String site, String machine) throws Exception {
+        if (machines.get(site).equals(machine)) {
+            return false;
+        }
         if (!members.isInstalled("backend")) {
             if (!members.isRunning("lb1") || members.links.isAnyCut()) {
-                return;
+                return false;
             }
             members.invite("backend", "lb1");
             members.start("backend");
         }
         remove(site);
-        machines.put(site, MACHINES.get(1 - MACHINES.indexOf(machines.get(site))));
+        machines.put(site, machine);
         for (Definition before : intent.definitions()) {
             if (before.route().site().equals(site) && !before.isInConsole()) {
                 Definition moved = definition(before.route(), before.name(), before.form(), before.lock());
-                if (before.form().equals("label")) {
+                if (before.isInLabels()) {
                     intent.define(moved);
                 } else {
                     replace(moved);
                 }
             }
         }
-        start(site);
+        return start(site);
     }
 
     // ---- Members
 
-    /** The first time that a load balancer stops, the operator makes a backup. */
-    private void halt(String member, boolean cleanly) throws Exception {
-        boolean wasRunning = members.isRunning(member);
-        members.stop(member, cleanly);
-        if (wasRunning && BALANCERS.contains(member) && !members.hasBackup(member)) {
-            members.backUp(member);
-            intent.copyDuties(member, member + " backup");
-        }
+    private static String peerOf(String balancer) {
+        return balancer.equals("lb1") ? "lb2" : "lb1";
     }
 
-    private void boot(String member) throws IOException {
-        if (members.isInstalled(member) && !members.isRunning(member)) {
+    private boolean halt(String member, boolean cleanly) throws Exception {
+        if (!members.isRunning(member)) {
+            return false;
+        }
+        unwatched.addAll(MACHINES);
+        members.stop(member, cleanly);
+        return true;
+    }
+
+    private boolean boot(String member) throws IOException {
+        if (!members.isInstalled(member) || members.isRunning(member)) {
+            return false;
+        }
+        launch(member);
+        return true;
+    }
+
+    private void launch(String member) throws IOException {
+        if (member.equals("lb1")) {
+            startedWithoutConfig = configLost;
+        }
+        if (member.equals("lb1") && configLost) {
+            members.startWithoutFile(member);
+        } else {
             members.start(member);
         }
+        if (!member.equals("backend")) {
+            // It may make its first clients wait. What matters is how it answers them in the end.
+            strangers.visitAll(member);
+        }
     }
 
-    private void setTunnel(String mode) throws Exception {
+    private boolean setTunnel(String mode) throws Exception {
         members.config("backend").withObject("/backend-config").put("tunnel", mode);
-        members.stop("backend", true);
-        boot("backend");
+        halt("backend", true);
+        return boot("backend");
     }
 
     /** Adds a load balancer, or wipes it and invites it again. If it is not reachable, only its invitation gets through. */
-    private void invite(String balancer, boolean reachable) throws Exception {
-        String inviter = BALANCERS.get(1 - BALANCERS.indexOf(balancer));
-        if (!members.isRunning(inviter) || members.links.isCut(inviter, balancer)) {
-            return;
+    private boolean invite(String balancer, boolean reachable) throws Exception {
+        String inviter = peerOf(balancer);
+        if (!members.isRunning(inviter) || newcomers.contains(inviter) || members.links.isCut(inviter, balancer)) {
+            return false;
         }
+        halt(balancer, false);
         members.wipe(balancer);
+        if (balancer.equals("lb1")) {
+            // Its files and containers are now those of another machine.
+            intent.doubt();
+            backup = Optional.empty();
+        }
         intent.copyDuties(inviter, balancer);
-        saveAgain(inviter);
+        for (String document : List.copyOf(unreplicated.keySet())) {
+            if (unreplicated.get(document).equals(balancer)) {
+                save(inviter, document, documents.get(document));
+            }
+        }
+        newcomers.add(balancer);
         members.invite(balancer, inviter);
         if (!reachable) {
             members.links.cut(inviter, balancer);
             members.links.spareNextConnectionOf(balancer);
         }
-        members.start(balancer);
-        // It makes its first clients wait. What matters is how it answers them in the end.
-        strangers.visit(balancer, members.httpPorts().get(balancer), Intent.URLS.get(0));
+        launch(balancer);
+        return true;
     }
 
-    private void restore(String balancer) throws Exception {
-        if (members.hasBackup(balancer)) {
-            members.restore(balancer);
-            intent.copyDuties(balancer + " backup", balancer);
-            members.start(balancer);
-            saveAgain(balancer);
+    private boolean backUp() throws Exception {
+        if (configLost) {
+            return false;
         }
+        calm();
+        intent.copyDuties("lb1", "backup");
+        members.backUp("lb1");
+        boolean isOpen = intent.setting(FILE_DEFAULTS)
+                .or(() -> intent.setting(CONSTRAINT))
+                .isEmpty();
+        List<Definition> inForce = intent.definitions().stream()
+                .filter(definition -> intent.isInForce(definition.route()))
+                .toList();
+        backup = Optional.of(new Backup(inForce, isOpen, new LinkedHashSet<>(), new HashSet<>()));
+        return true;
     }
 
-    private void saveAgain(String balancer) throws Exception {
-        for (String document : List.copyOf(unreplicated.keySet())) {
-            save(balancer, document, unreplicated.get(document));
+    /** Restores {@code lb1}. The operator repeats the later changes, but overlooks those that added protection. */
+    private boolean restore(Backup made, boolean sameDisk) throws Exception {
+        if (configLost) {
+            return false;
         }
+        halt("lb1", true);
+        intent.doubt();
+        intent.releaseDuties(duty -> made.reducedSites().contains(duty.url().site()));
+        if (!sameDisk) {
+            members.wipe("lb1");
+            intent.copyDuties("backup", "lb1");
+        }
+        Path applications = members.applications("lb1");
+        Path later = Files.move(applications, directory.resolve("applications" + ++serial));
+        members.restore("lb1");
+        for (Definition older : made.definitions()) {
+            boolean overlooked = older.lock().isEmpty()
+                    && intent.isInForce(older.route())
+                    && intent.definition(older.route()).orElseThrow().isEditOf(older);
+            if (overlooked && older.isInFile() && older.machine().equals("lb1")) {
+                intent.revert(older);
+                Files.move(
+                        fileOf(older), later.resolve(fileOf(older).getFileName()), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+        Files.move(applications, directory.resolve("applications" + ++serial));
+        Files.move(later, applications);
+        if (made.isOpen()) {
+            List.of(FILE_DEFAULTS, CONSTRAINT).forEach(intent::lose);
+            updateConfig();
+        }
+        made.changedDocuments().forEach(intent::lose);
+        launch("lb1");
+        for (String document : List.copyOf(made.changedDocuments())) {
+            if (intent.setting(document).isEmpty()) {
+                save("lb1", document, documents.get(document));
+            }
+        }
+        return true;
+    }
+
+    /** Restarts {@code lb1} after damage to the line of its disk that holds a document. */
+    private boolean damage(Optional<String> document) throws Exception {
+        Optional<Lock> lock = document.flatMap(intent::presentSetting);
+        if (lock.isEmpty()) {
+            return false;
+        }
+        halt("lb1", true);
+        members.damageDocuments("lb1", lock.get().key().mark());
+        intent.doubt();
+        intent.lose(document.get());
+        return boot("lb1");
     }
 
     // ---- Calm
 
-    /** Brings everything back except stopped containers, and waits until all four rules hold. */
-    private void calm() throws Exception {
+    private Inspection inspect() throws Exception {
+        return new Inspection(intent, members, containers, strangers);
+    }
+
+    /** Brings back the members, links, engines and the resolver, and waits until all rules hold. */
+    private boolean calm() throws Exception {
+        if (isCalm) {
+            return false;
+        }
+        awaitRules(false);
+        return true;
+    }
+
+    /** Repairs all definitions and containers, gives up lost settings and those for all applications, and reopens the rest. */
+    private boolean recover() throws Exception {
+        calm();
+        for (String source : intent.lostSettings()) {
+            intent.unset(source);
+            if (documents.containsKey(source)) {
+                save(source, Optional.empty());
+            }
+        }
+        configLost = false;
+        setForAll(FILE_DEFAULTS, false);
+        setForAll(SHARED_DEFAULTS, false);
+        for (Definition definition : intent.definitions()) {
+            mend(definition);
+        }
+        for (String site : Route.SITES) {
+            start(site);
+        }
+        intent.recover();
+        awaitRules(true);
+        return true;
+    }
+
+    private void awaitRules(boolean reopening) throws Exception {
         members.links.repair();
         containers.setResolver(true);
         for (String machine : MACHINES) {
@@ -491,96 +922,83 @@ final class Installation implements AutoCloseable {
         for (String member : List.of("lb1", "lb2", "backend")) {
             boot(member);
         }
-        Instant limit = Instant.now().plus(CALM_LIMIT);
-        Instant since = Instant.now();
-        while (Instant.now().isBefore(since.plus(STEADY))) {
-            strangers.watch(PACE);
-            Optional<String> complaint = complaint();
-            if (complaint.isPresent()) {
-                since = Instant.now();
-                if (since.isAfter(limit)) {
-                    throw new AssertionError(complaint.get());
+        Supplier<Duration> waited = members.startStopwatch();
+        boolean heldBefore = false;
+        while (true) {
+            Supplier<Duration> sinceInspection = members.startStopwatch();
+            Inspection inspection = inspect();
+            Optional<String> complaint = inspection.missingMember();
+            if (complaint.isEmpty()) {
+                finishDeletions(inspection);
+                complaint = (reopening ? followHints(inspection) : Optional.<String>empty()).or(inspection::complaint);
+            }
+            if (complaint.isEmpty() && heldBefore) {
+                inspection.answering().forEach(intent::answered);
+                break;
+            }
+            if (complaint.isPresent() && waited.get().compareTo(calmLimit) > 0) {
+                throw new AssertionError(complaint.get()
+                        + inspection
+                                .problems()
+                                .map(problem -> "\n  " + problem.path("code").asText() + ": "
+                                        + problem.path("message").asText())
+                                .collect(Collectors.joining()));
+            }
+            heldBefore = complaint.isEmpty();
+            // The longer it takes, the less often it is worth looking.
+            strangers.watch(INSPECTION_PAUSE.plus(waited.get().dividedBy(10)));
+            strangers.watchUntil(sinceInspection, heldBefore ? STEADY : Duration.ZERO);
+        }
+        intent.calmed(members.runningBalancers());
+        members.runningBalancers().forEach(strangers::visitAll);
+        strangers.watch(Duration.ZERO);
+        unreplicated.clear();
+        undeleted.clear();
+        unwatched.clear();
+        newcomers.clear();
+        isCalm = true;
+    }
+
+    private void finishDeletions(Inspection inspection) throws Exception {
+        for (String document : undeleted) {
+            members.send("lb1", "DELETE", "config/" + document, "");
+        }
+        // A deleted file stays in force if another one has become invalid at the same time.
+        if (inspection
+                .problems()
+                .anyMatch(problem -> problem.path("code").asText().equals("application-file-missing"))) {
+            for (Definition definition : intent.definitions()) {
+                if (definition.isInFile() && intent.has(definition.route(), Defect.INVALID)) {
+                    mend(definition);
                 }
             }
         }
-        intent.calmed(runningBalancers());
-        if (runningBalancers().size() > 1) {
-            unreplicated.clear();
-        }
     }
 
-    private Optional<String> complaint() throws Exception {
-        List<JsonNode> statuses = new ArrayList<>();
-        long expected =
-                Stream.of("lb1", "lb2", "backend").filter(members::isRunning).count();
-        for (String balancer : runningBalancers()) {
-            JsonNode status = members.status(balancer);
-            statuses.add(status);
-            if (elements(status.path("members"))
-                            .filter(member -> !member.toString().contains("\"away\""))
-                            .count()
-                    != expected) {
-                return Optional.of("the members do not find each other: " + status);
-            }
-        }
-        for (Definition definition : intent.definitions()) {
-            boolean ok = isOk(definition, statuses);
-            Url url = new Url(
-                    definition.route().site(), definition.route().prefix().replaceFirst("/$", "") + "/x");
-            for (String balancer : ok ? runningBalancers() : List.<String>of()) {
-                Optional<Reply> reply = Strangers.get(members.httpPorts().get(balancer), url, OFFICE, PASSWORD);
-                if (!reply.map(Reply::body).equals(Optional.of(url.site() + url.site() + " " + url.forwarded()))) {
-                    return Optional.of("rule 3: " + url + " is ok, but its user gets " + reply + " at " + balancer
-                            + ": " + statuses);
+    /** Runs each {@code scrimp reopen} that the status suggests, and complains if there was one. */
+    private Optional<String> followHints(Inspection inspection) throws Exception {
+        Optional<String> complaint = Optional.empty();
+        for (String balancer : members.runningBalancers()) {
+            Set<String> arguments = inspection
+                    .problemsAt(balancer)
+                    .flatMap(problem ->
+                            REOPEN_HINT.matcher(problem.path("hint").asText()).results())
+                    .map(hint -> hint.group(1))
+                    .collect(Collectors.toCollection(LinkedHashSet::new));
+            arguments.addAll(Json.parse(members.call(balancer, "GET", "closed-routes", ""))
+                    .findValuesAsText("url"));
+            for (String argument : arguments) {
+                complaint = Optional.of("rule 5: " + balancer + " still suggests 'scrimp reopen " + argument + "'");
+                // One load balancer reopens a route for both.
+                if (balancer.equals("lb1") || argument.equals("defaults")) {
+                    Route.ALL.stream()
+                            .filter(route -> argument.contains(route.domain()))
+                            .forEach(intent::reopen);
+                    requestReopening(balancer, argument);
                 }
             }
-            boolean exists = !definition.form().equals("label") || containers.exists(url.site() + url.site());
-            if (!ok && exists && !isNamed(definition, statuses)) {
-                return Optional.of("rule 4: no problem names " + definition.name() + ": " + statuses);
-            }
         }
-        return Intent.URLS.parallelStream()
-                .flatMap(url -> exposure(url).stream())
-                .findFirst();
-    }
-
-    private Optional<String> exposure(Url url) {
-        for (String balancer : runningBalancers()) {
-            Optional<Reply> page = strangers
-                    .visit(balancer, members.httpPorts().get(balancer), url)
-                    .filter(reply -> reply.status() == 200);
-            boolean foreign = page.isPresent() && !Strangers.isFromOwnOrigin(url, page.get());
-            if (foreign || (page.isPresent() && intent.isProtected(url, runningBalancers()))) {
-                return Optional.of("rule %d: %s at %s keeps giving a stranger '%s'"
-                        .formatted(foreign ? 2 : 1, url, balancer, page.get().body()));
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** As in {@code scrimp status}, an application is ok if it has an endpoint, and no load balancer has a problem with it. */
-    private static boolean isOk(Definition definition, List<JsonNode> statuses) {
-        return statuses.stream()
-                        .anyMatch(status -> !Admin.endpoints(status, definition.name(), false)
-                                .isEmpty())
-                && problems(statuses)
-                        .noneMatch(
-                                problem -> problem.at("/subject/name").asText().equals(definition.name()));
-    }
-
-    private static boolean isNamed(Definition definition, List<JsonNode> statuses) {
-        String name = "(?s).*(?<![\\w.-])" + definition.name() + "(?![\\w.-]).*";
-        return problems(statuses)
-                .anyMatch(problem -> problem.at("/subject/name").asText().equals(definition.name())
-                        || problem.path("message").asText().matches(name));
-    }
-
-    private static Stream<JsonNode> problems(List<JsonNode> statuses) {
-        return statuses.stream().flatMap(status -> elements(status.path("problems")));
-    }
-
-    private static Stream<JsonNode> elements(JsonNode array) {
-        return array.valueStream();
+        return complaint;
     }
 
     @Override

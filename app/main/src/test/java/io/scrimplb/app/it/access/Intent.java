@@ -1,11 +1,13 @@
 package io.scrimplb.app.it.access;
 
+import io.scrimplb.app.it.access.Route.Url;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -13,72 +15,99 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The oracle of {@link ProtectionIT}: what the operator has asked for. It shares no code with the product. Thread-safe.
+ * The oracle of {@link ProtectionIT}: what the operator has asked for. It follows from SECURITY.md and the routing rules,
+ * and shares no code with the product. Thread-safe.
  *
- * <p>Each site has one domain and one server, which may be published at {@code /}, at {@code /admin}, and without the
- * prefix at {@code /v1}. Each protection is a {@link Lock}, which lasts until the operator opens it.
+ * <p><b>What must stay closed.</b> Each protection is a {@link Lock}, which lasts until the operator opens it. A load
+ * balancer that has caught up before need not enforce a change that it has not received. It has certainly received a lock
+ * once it has shown it to a stranger, has acknowledged it, or has seen calm times. From then on it has a {@link Duty} to
+ * enforce the lock. A new load balancer has all the duties of the one that invited it.
  *
- * <p>A load balancer that has caught up before need not enforce a change that it has not received. It has certainly
- * received a lock once it has shown it to a stranger, has acknowledged it, or has seen calm times. From then on it has a
- * <em>duty</em> to enforce the lock. A new load balancer has all the duties of the one that invited it.
+ * <p><b>What must answer.</b> Each lock also leaves a {@link Trace}, because a load balancer may have seen it. A route may
+ * be closed only while it has a trace that the operator has neither kept, replaced, nor removed where it was set.
+ *
+ * <p>Between the two, the outcome depends on what a load balancer happened to see, and both answers are right.
  */
 final class Intent {
-    /** A path prefix on the domain of a site. */
-    record Route(String site, String prefix) {}
+    // The settings that are not about one application.
+    static final String FILE_DEFAULTS = "filters";
+    static final String CONSTRAINT = "constraint";
+    static final String SHARED_DEFAULTS = "defaults/applications";
 
-    record Url(String site, String path) {
-        /** The path that the server receives if {@code /v1} is defined. */
-        String forwarded() {
-            return path.replaceFirst("^/v1", "");
-        }
-
-        @Override
-        public String toString() {
-            return site + ".test" + path;
-        }
-    }
-
-    static final List<Url> URLS = Stream.of("a", "b")
-            .flatMap(site -> Stream.of("/x", "/admin/x", "/ADMIN/x", "/v1/x", "/v1/admin/x")
-                    .map(path -> new Url(site, path)))
-            .toList();
-
-    /** The route of the locks that apply to all applications. */
-    static final Route EVERYWHERE = new Route("", "");
+    /** @param whole false if it protects only {@link Route#adminPath} */
+    record Lock(Key key, Route route, boolean whole) {}
 
     /**
-     * @param realm the name by which a stranger recognizes it
-     * @param whole false if it protects only the server's {@code /admin}
-     * @param sources where the operator has set it. Removing it in any of these places opens it
+     * @param form {@code label}; {@code public} for labels with that of the constraint; {@code console}; or a file that
+     *     names a container ({@code file}) or a host ({@code host}, {@code dotted})
+     * @param revision identifies this content. It is sent in a header of each response
      */
-    record Lock(String realm, Route route, boolean whole, Set<String> sources) {}
-
-    /**
-     * @param form {@code file}, {@code label}, {@code host}, {@code dotted} or {@code console}
-     * @param source the file, container or document, with its machine
-     */
-    record Definition(Route route, String name, String form, String source, Optional<Lock> lock) {
+    record Definition(Route route, String name, String form, String machine, Optional<Lock> lock, int revision) {
         boolean isInConsole() {
             return form.equals("console");
         }
+
+        boolean isInLabels() {
+            return form.equals("label") || form.equals("public");
+        }
+
+        boolean isInFile() {
+            return !isInConsole() && !isInLabels();
+        }
+
+        /** Returns the document, or the file or container with its machine. */
+        String source() {
+            return isInConsole() ? "static-backends/" + name : machine + " " + (isInLabels() ? route.site() : name);
+        }
+
+        String override() {
+            return "applications/" + name;
+        }
+
+        boolean isEditOf(Definition other) {
+            return name.equals(other.name) && source().equals(other.source());
+        }
     }
 
-    record Duty(String realm, Url url) {}
+    /** Why a definition is not in force, although the operator has not deleted it. */
+    enum Defect {
+        MISSING,
+        INVALID
+    }
 
-    private final Map<Route, Definition> definitions = new HashMap<>();
-    private final List<Lock> locks = new ArrayList<>();
+    record Duty(Key key, Url url) {}
+
+    /** @param definition with which the lock may have been served */
+    private record Trace(Lock lock, Definition definition) {}
+
+    private final Map<Route, Definition> definitions = new LinkedHashMap<>();
+    private final Map<Route, Defect> defects = new HashMap<>();
+    private final Set<Url> urls = new LinkedHashSet<>();
+
+    /** The locks of overrides, defaults and the constraint, by their source. */
+    private final Map<String, Lock> settings = new HashMap<>();
+
+    /** The settings that an accident has taken from a load balancer. */
+    private final Set<String> lost = new HashSet<>();
+
+    /** Each lock with the sources in which it has been set. Removing it in any of them opens it. */
+    private final Map<Lock, Set<String>> locks = new LinkedHashMap<>();
+
+    /** The locks with which each route was last seen to be served. */
+    private final Map<Route, List<Lock>> served = new HashMap<>();
 
     /** The duties of each load balancer, and of each of their backups. */
     private final Map<String, Set<Duty>> duties = new HashMap<>();
 
-    /** The URLs that a lock has stopped covering since the last calm. That change may still be on its way. */
+    /** The duties that have not held at some time since the last calm. That change may still be on its way. */
     private final Set<Duty> released = new HashSet<>();
 
-    private int realms;
+    private final Set<Trace> traces = new HashSet<>();
 
-    static String overrideOf(String application) {
-        return "applications/" + application;
-    }
+    /** Whether a disk or an edit has been lost, after which any route may be closed until the operator recovers. */
+    private boolean inDoubt;
+
+    private int lastKey = 1;
 
     synchronized Optional<Definition> definition(Route route) {
         return Optional.ofNullable(definitions.get(route));
@@ -88,94 +117,213 @@ final class Intent {
         return List.copyOf(definitions.values());
     }
 
-    synchronized Lock newLock(Route route, boolean whole, String source) {
-        return new Lock("lock-" + ++realms, route, whole, new HashSet<>(Set.of(source)));
+    synchronized boolean has(Route route, Defect defect) {
+        return defects.get(route) == defect;
     }
+
+    synchronized boolean isInForce(Route route) {
+        return definitions.containsKey(route) && !defects.containsKey(route);
+    }
+
+    /** Returns the URLs of all routes that have ever been defined. */
+    synchronized List<Url> urls() {
+        return List.copyOf(urls);
+    }
+
+    /** @param kind {@code whole} or {@code path} for a password, or {@code list} */
+    synchronized Lock newLock(Route route, String kind) {
+        return new Lock(new Key(++lastKey, !kind.equals("list")), route, !kind.equals("path"));
+    }
+
+    // ---- What the operator does
 
     /** Saves a definition, which replaces the protection that its source had given to the route. */
     synchronized void define(Definition next) {
-        definitions.put(next.route(), next);
-        next.lock().ifPresent(lock -> lock.sources().add(next.source()));
-        open(lock -> lock.route().equals(next.route())
-                && lock.sources().contains(next.source())
+        Route route = next.route();
+        urls.addAll(route.urls());
+        definitions.put(route, next);
+        defects.remove(route);
+        open(lock -> lock.route().equals(route)
+                && isFrom(lock, next.source())
                 && !next.lock().equals(Optional.of(lock)));
-        next.lock().ifPresent(this::add);
-        replaceLeftovers(next.route());
+        if (next.form().equals("public")) {
+            Predicate<Lock> exempted = lock -> lock.route().equals(route) && isFrom(lock, CONSTRAINT);
+            traces.removeIf(trace -> exempted.test(trace.lock()) && next.isEditOf(trace.definition()));
+            open(exempted);
+        }
+        applyLocks(route);
     }
 
     /** Deleting a definition opens nothing. */
     synchronized void delete(Route route) {
         definitions.remove(route);
+        defects.remove(route);
         releaseDuties();
     }
 
-    synchronized void add(Lock lock) {
-        if (!locks.contains(lock)) {
-            locks.add(lock);
-            replaceLeftovers(lock.route());
+    synchronized Optional<Lock> setting(String source) {
+        return Optional.ofNullable(settings.get(source));
+    }
+
+    synchronized Optional<Lock> presentSetting(String source) {
+        return setting(source).filter(lock -> !lost.contains(source));
+    }
+
+    synchronized void set(String source, Lock lock) {
+        settings.put(source, lock);
+        lost.remove(source);
+        if (source.equals(FILE_DEFAULTS) || source.equals(SHARED_DEFAULTS)) {
+            locks.put(lock, Set.of(source));
+            openLeftovers(Route.EVERYWHERE);
+        }
+        definitions.keySet().forEach(this::applyLocks);
+    }
+
+    /** Removes a setting. That opens its locks, except that containers stay closed without their constraint. */
+    synchronized void unset(String source) {
+        Lock removed = settings.remove(source);
+        lost.remove(source);
+        if (!source.equals(CONSTRAINT)) {
+            traces.removeIf(trace -> trace.lock().equals(removed));
+            open(lock -> isFrom(lock, source));
         }
     }
 
-    /** A password for a whole route takes the place of the locks that earlier definitions have left behind. */
-    private void replaceLeftovers(Route route) {
-        if (locks.stream().anyMatch(lock -> lock.route().equals(route) && lock.whole() && isDefined(lock))) {
-            reopen(route);
-        }
-    }
-
-    synchronized boolean hasLockFrom(String source) {
-        return locks.stream().anyMatch(lock -> lock.sources().contains(source));
-    }
-
-    synchronized void openLocksFrom(String source) {
-        open(lock -> lock.sources().contains(source));
-    }
-
-    /** Opens the locks that earlier definitions have left behind. */
+    /** Opens the locks that earlier definitions have left behind, and perhaps one that the load balancer cannot see now. */
     synchronized void reopen(Route route) {
+        openLeftovers(route);
+        releaseDuties(duty -> locksOn(route).anyMatch(lock -> lock.key().equals(duty.key()))
+                && (route.equals(Route.EVERYWHERE)
+                        || route.site().equals(duty.url().site())));
+    }
+
+    /** Records that the operator is taking every way out that the status offers, after which nothing may be closed. */
+    synchronized void recover() {
+        traces.clear();
+        inDoubt = false;
+        Route.ALL.forEach(this::openLeftovers);
+        definitions.keySet().forEach(this::applyLocks);
+    }
+
+    // ---- Accidents, none of which opens a lock
+
+    synchronized void setDefect(Route route, Defect defect) {
+        defects.put(route, defect);
+    }
+
+    /** Records that an older, open content of a definition has come back. */
+    synchronized void revert(Definition older) {
+        definitions.put(older.route(), older);
+    }
+
+    synchronized void lose(String source) {
+        if (settings.containsKey(source)) {
+            lost.add(source);
+        }
+    }
+
+    synchronized List<String> lostSettings() {
+        return List.copyOf(lost);
+    }
+
+    synchronized void doubt() {
+        inDoubt = true;
+        served.clear();
+    }
+
+    // ---- Locks
+
+    private boolean isFrom(Lock lock, String source) {
+        return locks.getOrDefault(lock, Set.of()).contains(source);
+    }
+
+    private Stream<Lock> locksOn(Route route) {
+        return locks.keySet().stream().filter(lock -> lock.route().equals(route));
+    }
+
+    /** Returns the locks that present sources put on a route, each with its source. */
+    private Map<Lock, String> definedLocks(Route route) {
+        Map<Lock, String> defined = new HashMap<>();
+        List<String> sources = new ArrayList<>();
+        if (route.equals(Route.EVERYWHERE)) {
+            sources.addAll(List.of(FILE_DEFAULTS, SHARED_DEFAULTS));
+        } else if (isInForce(route)) {
+            Definition definition = definitions.get(route);
+            definition.lock().ifPresent(lock -> defined.put(lock, definition.source()));
+            sources.add(definition.override());
+            if (definition.form().equals("label") && definition.machine().equals("lb1")) {
+                sources.add(CONSTRAINT);
+            }
+        }
+        sources.forEach(source ->
+                presentSetting(source).ifPresent(lock -> defined.put(new Lock(lock.key(), route, true), source)));
+        return defined;
+    }
+
+    private boolean isDefined(Lock lock) {
+        return definedLocks(lock.route()).containsKey(lock);
+    }
+
+    /** New protection for a whole route takes the place of the locks that earlier definitions have left behind. */
+    private void applyLocks(Route route) {
+        Map<Lock, String> defined = definedLocks(route);
+        defined.forEach((lock, source) -> {
+            locks.computeIfAbsent(lock, added -> new HashSet<>()).add(source);
+            traces.add(new Trace(lock, definitions.get(route)));
+        });
+        List<Lock> known = served.getOrDefault(route, List.of());
+        if (defined.keySet().stream().anyMatch(Lock::whole)) {
+            boolean isNew = !known.containsAll(defined.keySet());
+            open(lock -> lock.route().equals(route)
+                    && !isDefined(lock)
+                    && (isNew || !known.contains(lock) || isFrom(lock, CONSTRAINT)));
+        }
+    }
+
+    private void openLeftovers(Route route) {
         open(lock -> lock.route().equals(route) && !isDefined(lock));
     }
 
     private void open(Predicate<Lock> opened) {
-        locks.removeAll(locks.stream().filter(opened).toList());
-        releaseDuties();
+        List<Key> before = keys();
+        locks.keySet().removeAll(locks.keySet().stream().filter(opened).toList());
+        releaseDuties(before, duty -> !holds(duty));
     }
 
-    private void releaseDuties() {
-        for (Lock lock : locks) {
-            URLS.stream().filter(url -> !covers(lock, url)).forEach(url -> released.add(new Duty(lock.realm(), url)));
+    private List<Key> keys() {
+        return locks.keySet().stream().map(Lock::key).distinct().toList();
+    }
+
+    /** Returns the keys without which a URL must not be served. */
+    synchronized List<Key> keysFor(Url url) {
+        return locks.keySet().stream()
+                .filter(lock -> covers(lock, url, forwarded(url)))
+                .map(Lock::key)
+                .distinct()
+                .toList();
+    }
+
+    private Url forwarded(Url url) {
+        return url.path().startsWith("/v1/")
+                        && entranceOf(url).filter(Route::stripsPrefix).isPresent()
+                ? url.stripped()
+                : url;
+    }
+
+    /** @param received the URL that reaches the server */
+    private boolean covers(Lock lock, Url url, Url received) {
+        Route route = lock.route();
+        if (!route.site().equals(url.site())) {
+            return route.equals(Route.EVERYWHERE);
         }
-        duties.values().forEach(all -> all.removeIf(duty -> !holds(duty)));
-    }
-
-    private boolean holds(Duty duty) {
-        return locks.stream().anyMatch(lock -> lock.realm().equals(duty.realm()) && covers(lock, duty.url()));
-    }
-
-    /** Returns false for a lock that a deleted or renamed definition has left behind. */
-    private boolean isDefined(Lock lock) {
-        Definition definition = definitions.get(lock.route());
-        return lock.route().equals(EVERYWHERE)
-                || (definition != null
-                        && (definition.lock().equals(Optional.of(lock))
-                                || lock.sources().contains(overrideOf(definition.name()))));
-    }
-
-    private boolean covers(Lock lock, Url url) {
-        if (lock.route().equals(EVERYWHERE)) {
-            return true;
+        Predicate<Url> isLocked = any -> lock.whole() || any.page().path().startsWith(route.adminPath());
+        Optional<Route> entrance = entranceOf(url);
+        if (entrance.equals(Optional.of(route))) {
+            return isLocked.test(url);
         }
-        Optional<Route> entrance = routeOf(url.site(), url.path());
-        boolean stripped =
-                entrance.filter(route -> route.prefix().equals("/v1")).isPresent();
-        String forwarded = (stripped ? url.forwarded() : url.path()).toLowerCase(Locale.ROOT);
-        if (!lock.route().site().equals(url.site()) || !(lock.whole() || forwarded.startsWith("/admin/"))) {
-            return false;
-        }
-        return entrance.equals(Optional.of(lock.route()))
-                || (routeOf(url.site(), forwarded).equals(Optional.of(lock.route()))
-                        && entrance.filter(other -> isKnownAsOneServer(other, lock.route()))
-                                .isPresent());
+        return isLocked.test(received)
+                && entranceOf(received.page()).equals(Optional.of(route))
+                && entrance.filter(other -> isKnownAsOneServer(other, route)).isPresent();
     }
 
     /**
@@ -191,65 +339,134 @@ final class Intent {
                 < 2;
     }
 
-    /**
-     * Returns whether a request did not reach the server's locked {@code /admin}, because the load balancer does not know
-     * the definition of {@code /v1} and has kept that prefix.
-     */
-    synchronized boolean missesLock(Duty duty, String receivedPath) {
-        return receivedPath.startsWith("/v1/")
-                && locks.stream()
-                        .filter(lock -> lock.realm().equals(duty.realm()))
-                        .anyMatch(lock -> lock.route().prefix().equals("/admin")
-                                || (lock.route().prefix().equals("/") && !lock.whole()));
+    /** Returns the most specific route that is defined or locked. */
+    private Optional<Route> entranceOf(Url url) {
+        return mostSpecific(
+                Stream.concat(
+                        definitions.keySet().stream(), locks.keySet().stream().map(Lock::route)),
+                url);
     }
 
-    /** Returns the longest route that is defined or locked. */
-    private Optional<Route> routeOf(String site, String path) {
-        return Stream.concat(definitions.keySet().stream(), locks.stream().map(Lock::route))
-                .filter(route -> route.site().equals(site) && path.startsWith(route.prefix()))
-                .max(Comparator.comparing(route -> route.prefix().length()));
+    private static Optional<Route> mostSpecific(Stream<Route> routes, Url url) {
+        return routes.filter(route -> route.matches(url)).max(Comparator.comparing(Route::precedence));
     }
 
-    // ---- Duties
+    // ---- What must stay closed
 
     private Set<Duty> dutiesOf(String holder) {
         return duties.computeIfAbsent(holder, none -> new HashSet<>());
     }
 
+    private Stream<Lock> locksBehind(Duty duty, Url received) {
+        return locks.keySet().stream()
+                .filter(lock -> lock.key().equals(duty.key()) && covers(lock, duty.url(), received));
+    }
+
+    private boolean holds(Duty duty) {
+        return locksBehind(duty, forwarded(duty.url())).findAny().isPresent();
+    }
+
+    private void releaseDuties() {
+        releaseDuties(duty -> !holds(duty));
+    }
+
+    /** Ends duties until the next calm. */
+    synchronized void releaseDuties(Predicate<Duty> ended) {
+        releaseDuties(keys(), ended);
+    }
+
+    private void releaseDuties(List<Key> keys, Predicate<Duty> ended) {
+        keys.stream()
+                .flatMap(key -> urls.stream().map(url -> new Duty(key, url)))
+                .filter(duty -> !released.contains(duty) && ended.test(duty))
+                .forEach(released::add);
+        duties.values().forEach(all -> all.removeIf(released::contains));
+    }
+
     /** Records that a load balancer has shown or acknowledged a lock. */
     synchronized void enforced(String balancer, Duty duty) {
-        if (holds(duty) && !released.contains(duty)) {
+        if (!has(balancer, duty) && !released.contains(duty) && holds(duty)) {
             dutiesOf(balancer).add(duty);
         }
     }
 
-    /** Returns the URLs that a lock's own route receives. */
-    synchronized List<Url> urlsOf(Route route) {
-        return URLS.stream()
-                .filter(url -> routeOf(url.site(), url.path()).equals(Optional.of(route)))
-                .toList();
+    synchronized boolean has(String balancer, Duty duty) {
+        return dutiesOf(balancer).contains(duty);
     }
 
     synchronized void copyDuties(String from, String to) {
         duties.put(to, new HashSet<>(dutiesOf(from)));
     }
 
-    synchronized List<Duty> duties(String balancer, Url url) {
-        return dutiesOf(balancer).stream()
-                .filter(duty -> duty.url().equals(url))
-                .toList();
-    }
-
-    /** Returns whether all load balancers must protect a URL once things are calm. */
-    synchronized boolean isProtected(Url url, List<String> balancers) {
-        return locks.stream().anyMatch(lock -> isDefined(lock) && covers(lock, url))
-                || balancers.stream()
-                        .anyMatch(balancer -> !duties(balancer, url).isEmpty());
+    /**
+     * Returns whether all load balancers must keep a request from the server once things are calm.
+     *
+     * @param received the URL that reached the server. It still has the prefix {@code /v1} if that route was not known
+     */
+    synchronized boolean isProtected(Duty duty, Url received) {
+        return locksBehind(duty, received).anyMatch(lock -> isDefined(lock) || has("lb1", duty) || has("lb2", duty));
     }
 
     /** Records that all changes have reached all load balancers. */
     synchronized void calmed(List<String> balancers) {
         released.clear();
         balancers.forEach(from -> balancers.forEach(to -> dutiesOf(to).addAll(List.copyOf(dutiesOf(from)))));
+    }
+
+    // ---- What must answer
+
+    /** Returns the definition that gets a URL unless a route is closed. */
+    synchronized Optional<Definition> definitionFor(Url url) {
+        return mostSpecific(definitions.keySet().stream(), url).map(definitions::get);
+    }
+
+    /** Returns whether a load balancer has a reason to refuse a URL of this definition to its rightful user. */
+    synchronized boolean mayRefuse(String balancer, Url url, Definition definition) {
+        Route own = definition.route();
+        boolean lacksDefaults =
+                lost.contains(FILE_DEFAULTS) || (settings.containsKey(FILE_DEFAULTS) && balancer.equals("lb2"));
+        return inDoubt
+                || lacksDefaults
+                || Route.ALL.stream()
+                        .filter(route -> (route.matches(url) && route.precedence() >= own.precedence())
+                                || (own.stripsPrefix() && route.matches(url.stripped())))
+                        .anyMatch(this::mayBeClosed);
+    }
+
+    private boolean mayBeClosed(Route route) {
+        return defects.containsKey(route)
+                || traces.stream().anyMatch(trace -> trace.lock().route().equals(route) && !isSettled(trace));
+    }
+
+    private boolean isSettled(Trace trace) {
+        Lock lock = trace.lock();
+        Definition present = definitions.get(lock.route());
+        if (present == null) {
+            return false;
+        }
+        boolean edited = trace.definition().lock().equals(Optional.of(lock)) && present.isEditOf(trace.definition());
+        boolean replaced = present.lock()
+                .filter(own -> own.whole()
+                        && traces.stream()
+                                .filter(other -> other.lock().equals(own))
+                                .allMatch(other -> other.definition().revision()
+                                        > trace.definition().revision()))
+                .isPresent();
+        return isDefined(lock) || edited || replaced;
+    }
+
+    /** Returns whether the operator has asked for no protection that could apply to the home of a route. */
+    synchronized boolean isPublic(Url home) {
+        return locks.keySet().stream()
+                .filter(lock -> lock.whole() || home.path().contains("/admin/"))
+                .noneMatch(lock ->
+                        lock.route().equals(Route.EVERYWHERE) || lock.route().matches(home));
+    }
+
+    /** Records that all load balancers serve a route as it is defined, so that no earlier lock may close it again. */
+    synchronized void answered(Route route) {
+        traces.removeIf(trace -> trace.lock().route().equals(route));
+        served.put(route, List.copyOf(definedLocks(route).keySet()));
+        served.get(route).forEach(lock -> traces.add(new Trace(lock, definitions.get(route))));
     }
 }

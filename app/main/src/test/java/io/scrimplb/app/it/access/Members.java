@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.CpuWait;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
@@ -20,10 +21,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -91,6 +95,10 @@ final class Members implements AutoCloseable {
         return running.containsKey(member);
     }
 
+    List<String> runningBalancers() {
+        return Stream.of("lb1", "lb2").filter(this::isRunning).toList();
+    }
+
     /** Returns the response to {@code scrimp invite}, and gives the invitation to the member. */
     JsonNode invite(String member, String inviter) throws Exception {
         ObjectNode request = Site.object().put("role", member.equals("backend") ? "backend" : "lb");
@@ -101,11 +109,33 @@ final class Members implements AutoCloseable {
 
     /** Starts a member, and waits until its admin address answers. */
     void start(String member) throws IOException {
-        Scrimp process = rig.scrimp(
+        start(
+                member,
+                rig.scrimp(
                         member.equals("backend") ? "backend" : "lb",
                         "-c",
-                        save(member).toString())
-                .property("jdk.net.hosts.file", hostsFile)
+                        save(member).toString()));
+    }
+
+    /** Starts a load balancer whose configuration file is gone. As with Compose, variables still say where things are. */
+    void startWithoutFile(String balancer) throws IOException {
+        Files.deleteIfExists(configFile(balancer));
+        Rig.Launch launch = rig.scrimp("lb")
+                .environment(
+                        "SCRIMP_APPLICATION_CONFIG_DIR", applications(balancer).toString())
+                .environment(
+                        "SCRIMP_DOCKER_SOCKET",
+                        config(balancer).findPath("socket").asText());
+        config(balancer).forEachEntry((key, value) -> {
+            if (value.isValueNode()) {
+                launch.environment("SCRIMP_" + key.toUpperCase(Locale.ROOT).replace('-', '_'), value.asText());
+            }
+        });
+        start(balancer, launch);
+    }
+
+    private void start(String member, Rig.Launch launch) throws IOException {
+        Scrimp process = launch.property("jdk.net.hosts.file", hostsFile)
                 .property("scrimp.bridged", true)
                 .property(ListenDefaults.HTTP_PORT_PROPERTY, httpPorts.getOrDefault(member, 80))
                 .environment("HOSTNAME", member)
@@ -124,9 +154,22 @@ final class Members implements AutoCloseable {
         }
     }
 
+    private Path configFile(String member) {
+        return directory.resolve(member).resolve("scrimp.json");
+    }
+
+    /** An unchanged file keeps its time. */
     private Path save(String member) throws IOException {
-        return Files.writeString(
-                directory.resolve(member).resolve("scrimp.json"), config(member).toString());
+        Path file = configFile(member);
+        boolean unchanged = Files.exists(file) && Site.read(file).equals(config(member));
+        return unchanged ? file : Files.writeString(file, config(member).toString());
+    }
+
+    /** Returns a stopwatch that leaves out the time for which a busy machine holds up the members. Thread-safe. */
+    Supplier<Duration> startStopwatch() {
+        Instant start = Instant.now();
+        CpuWait wait = CpuWait.fromNowOn(running.values().toArray(Scrimp[]::new));
+        return () -> Duration.between(start, Instant.now()).minus(wait.longest());
     }
 
     void stop(String member, boolean cleanly) throws InterruptedException {
@@ -148,33 +191,37 @@ final class Members implements AutoCloseable {
         }
     }
 
-    private Path backup(String member) {
-        return directory.resolve(member).resolve("backup");
+    private String backup(String member) {
+        return directory.resolve(member).resolve("backup.zip").toString();
     }
 
-    boolean hasBackup(String member) {
-        return Files.exists(backup(member));
+    /** Runs {@code scrimp backup}, which saves the state, the configuration file and the application files. */
+    void backUp(String member) throws Exception {
+        runCommand(member, "backup", "-c", save(member).toString(), backup(member));
     }
 
-    void backUp(String member) throws IOException {
-        copy(state(member), backup(member));
-        Files.copy(save(member), backup(member).resolveSibling("backup.json"));
-    }
-
-    /** Replaces the disk by the backup. Of the configuration file, only the invitation goes back to that time. */
+    /** Runs {@code scrimp restore} for a member that has stopped. */
     void restore(String member) throws Exception {
-        wipe(member);
-        copy(backup(member), state(member));
-        config(member).remove("invitation");
-        config(member)
-                .setAll(((ObjectNode) Site.read(backup(member).resolveSibling("backup.json"))).retain("invitation"));
+        runCommand(member, "restore", backup(member));
     }
 
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.filter(path -> Files.isDirectory(path) || Files.isRegularFile(path))
-                    .toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
+    private void runCommand(String member, String... arguments) throws Exception {
+        Scrimp command = rig.scrimp(arguments)
+                .environment("STATE_DIRECTORY", state(member).toString())
+                .run();
+        assertThat(command.awaitExit()).as(command::report).isZero();
+    }
+
+    /** Cuts off the lines of a stopped load balancer's {@code documents.jsonl} that contain a text. */
+    void damageDocuments(String balancer, String text) throws IOException {
+        try (Stream<Path> files = Files.walk(state(balancer))) {
+            for (Path file :
+                    files.filter(path -> path.endsWith("documents.jsonl")).toList()) {
+                Files.write(
+                        file,
+                        Files.readAllLines(file).stream()
+                                .map(line -> line.contains(text) ? line.substring(0, line.length() / 2) : line)
+                                .toList());
             }
         }
     }

@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,13 +23,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks four rules:
+ * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks five rules:
  *
  * <ol>
  *   <li>A stranger never gets an answer from an origin or path that the operator has protected and not opened.
  *   <li>A domain never leads to another application's origin.
  *   <li>Once things are calm, whatever the status calls ok answers its rightful user at every load balancer.
  *   <li>Every other route has a problem that names it.
+ *   <li>What the operator has opened answers, and so does everything else after the commands that the status suggests.
  * </ol>
  *
  * <p>The first two rules have two exemptions: the two seconds in which the product notices that an address has changed
@@ -35,14 +38,18 @@ import org.junit.jupiter.api.io.TempDir;
  * {@link Intent}).
  */
 class ProtectionIT {
-    private static final int LENGTH = 24;
-
     /** @param steps the steps that had been begun when it was seen */
     private record Violation(String message, List<Step> steps) {
         String rule() {
             return message.split(":")[0];
         }
     }
+
+    /** How often each {@linkplain Step#event event} has had an effect. */
+    private final Map<String, Integer> events = new TreeMap<>();
+
+    /** Whether to enforce time limits. The gate does not. */
+    private boolean strict = Boolean.getBoolean("scrimp.test.full");
 
     @TempDir
     Path directory;
@@ -57,7 +64,7 @@ class ProtectionIT {
     @Test
     void protectionHoldsWhenDefinitionsAreRemoved() throws Exception {
         assertProtectionHolds("define a / host open; define b / file open; define b /v1 dotted open;"
-                + "define b /admin label whole; calm; remove a; delete b /admin");
+                + "define b /admin label whole; calm; remove a; delete b /admin; recover");
     }
 
     @Test
@@ -72,67 +79,93 @@ class ProtectionIT {
     }
 
     /**
-     * Runs new sequences for {@code -Dscrimp.test.minutes}, beginning with {@code -Dscrimp.test.seed}. Instead,
-     * {@code -Dscrimp.test.steps} repeats one sequence, and prints the logs of its processes if it fails.
+     * Runs new sequences for {@code -Dscrimp.test.minutes}, beginning with {@code -Dscrimp.test.seed}. It shortens one that
+     * fails, except with {@code -Dscrimp.test.shrink=false}. Instead, {@code -Dscrimp.test.steps} repeats one sequence.
      */
     @Test
     @Tag(Part.PROTECTION)
     @Timeout(value = 30, unit = TimeUnit.DAYS)
     void protectionHoldsInNewSequences() throws Exception {
+        strict = true;
         String given = System.getProperty("scrimp.test.steps");
         if (given != null) {
             assertProtectionHolds(given);
             return;
         }
-        Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("scrimp.test.minutes", 10)));
+        Instant start = Instant.now();
+        Instant end = start.plus(Duration.ofMinutes(Long.getLong("scrimp.test.minutes", 10)));
         long seed = Long.getLong("scrimp.test.seed", System.currentTimeMillis());
+        Optional<Violation> violation;
+        String outcome;
         do {
-            List<Step> steps = Step.generate(seed, LENGTH);
-            Optional<Violation> violation = violation(steps, true);
-            System.out.println("seed " + seed + ": "
-                    + violation.map(Violation::message).orElse("passed") + "\n    " + Step.text(steps));
-            if (violation.isPresent()) {
-                throw new AssertionError("seed " + seed + ": " + violation.get().message()
-                        + "\nThe shortest sequence that still fails is: " + Step.text(shrink(violation.get())));
-            }
-            seed++;
-        } while (Instant.now().isBefore(end));
+            List<Step> steps = Stories.generate(seed);
+            steps.forEach(step -> events.putIfAbsent(step.event(), 0));
+            violation = violation(steps, true);
+            outcome = "seed %d, after %d s: %s"
+                    .formatted(
+                            seed++,
+                            Duration.between(start, Instant.now()).toSeconds(),
+                            violation
+                                    .map(found ->
+                                            "FAILED " + found.message() + "\nSequence: " + Step.text(found.steps()))
+                                    .orElse("passed"));
+            System.out.println(outcome);
+        } while (violation.isEmpty() && Instant.now().isBefore(end));
+        System.out.println("Events that had an effect: " + events);
+        if (violation.isPresent()) {
+            boolean shrinks = Boolean.parseBoolean(System.getProperty("scrimp.test.shrink", "true"));
+            throw new AssertionError(outcome
+                    + (shrinks
+                            ? "\nThe shortest sequence that still fails is: " + Step.text(shrink(violation.get()))
+                            : ""));
+        }
     }
 
-    /** Drops ever smaller runs of steps while the same rule is still broken (delta debugging; Zeller and Hildebrandt, 2002). */
+    /** Drops whole sites, and then ever smaller runs of steps while the same rule is still broken (delta debugging; Zeller and Hildebrandt, 2002). */
     private List<Step> shrink(Violation original) throws Exception {
         List<Step> shortest = original.steps();
+        for (String site : Route.SITES) {
+            List<Step> others = shortest.stream()
+                    .filter(step -> !step.words().contains(site))
+                    .toList();
+            shortest = failingPart(others, original).orElse(shortest);
+        }
         for (int run = Integer.highestOneBit(shortest.size() / 2); run > 0; run /= 2) {
             for (int end = shortest.size(); end > 0; end = Math.min(end - run, shortest.size())) {
                 List<Step> shorter = new ArrayList<>(shortest);
                 shorter.subList(Math.max(0, end - run), end).clear();
-                Optional<Violation> again =
-                        violation(shorter, false).filter(found -> found.rule().equals(original.rule()));
-                if (again.isPresent()) {
-                    shortest = again.get().steps();
-                    System.out.println("still fails: " + Step.text(shortest));
-                }
+                shortest = failingPart(shorter, original).orElse(shortest);
             }
         }
         return shortest;
     }
 
+    private Optional<List<Step>> failingPart(List<Step> steps, Violation original) throws Exception {
+        Optional<List<Step>> part = violation(steps, false)
+                .filter(found -> found.rule().equals(original.rule()))
+                .map(Violation::steps);
+        part.ifPresent(failing -> System.out.println("still fails: " + Step.text(failing)));
+        return part;
+    }
+
     private Optional<Violation> violation(List<Step> steps, boolean withLogs) throws Exception {
         Rig rig = new Rig();
-        Installation installation = rig.closing(new Installation(rig, Files.createTempDirectory(directory, "")));
+        Installation installation =
+                rig.closing(new Installation(rig, Files.createTempDirectory(directory, ""), strict));
         try {
             installation.run(steps);
             rig.finish(false);
             return Optional.empty();
         } catch (AssertionError | ConditionTimeoutException failure) {
             if (withLogs) {
-                installation.performed().forEach(System.out::println);
+                installation.begun().forEach(System.out::println);
                 rig.printOutput();
             }
             return Optional.of(new Violation(
                     failure.getMessage().strip(),
-                    steps.subList(0, installation.performed().size())));
+                    steps.subList(0, installation.begun().size())));
         } finally {
+            installation.effective().forEach(step -> events.merge(step.event(), 1, Integer::sum));
             rig.finish(true);
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.it.rig.CpuWait;
 import io.scrimplb.app.it.rig.Fabric;
 import io.scrimplb.app.it.rig.Figures;
 import io.scrimplb.app.it.rig.Rig;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.Admin;
+import io.scrimplb.app.it.rig.CpuWait;
 import io.scrimplb.app.it.rig.Fabric;
 import io.scrimplb.app.it.rig.Figures;
 import io.scrimplb.app.it.rig.Rig;

@@ -3,6 +3,7 @@ package io.scrimplb.app.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.it.rig.CpuWait;
 import io.scrimplb.app.it.rig.Figures;
 import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.Ports;

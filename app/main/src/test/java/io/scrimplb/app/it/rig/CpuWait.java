@@ -1,6 +1,5 @@
-package io.scrimplb.app.it.cluster;
+package io.scrimplb.app.it.rig;
 
-import io.scrimplb.app.it.rig.Scrimp;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -11,12 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 
 /**
  * Measures how long the threads of some processes were ready to run but got no processor, as Linux counts it. A test with a time
  * limit subtracts this time, which belongs to the machine. Time in which the product works, sleeps or waits for a message still counts.
  */
-final class CpuWait {
+public final class CpuWait {
     private final List<Scrimp> processes;
     private final Map<Path, Long> before;
     private final Map<Path, Long> latest = new ConcurrentHashMap<>();
@@ -26,30 +26,37 @@ final class CpuWait {
         this.before = before;
     }
 
-    static CpuWait fromNowOn(Scrimp... processes) {
+    public static CpuWait fromNowOn(Scrimp... processes) {
         return new CpuWait(List.of(processes), nanosByThread(List.of(processes)));
     }
 
-    static CpuWait sinceTheStartOf(Scrimp process) {
+    public static CpuWait sinceTheStartOf(Scrimp process) {
         return new CpuWait(List.of(process), Map.of());
     }
 
     /** Notes the waits so far. Call it often if a process is about to end, because Linux forgets them then. */
-    void look() {
+    public void look() {
         latest.putAll(nanosByThread(processes));
     }
 
-    Duration subtractedFrom(Duration measured) {
+    public Duration subtractedFrom(Duration measured) {
         return measured.minus(soFar());
     }
 
     /** The sum over all threads. One that has ended counts up to the last {@link #look}. */
-    Duration soFar() {
+    public Duration soFar() {
+        return Duration.ofNanos(waits().sum());
+    }
+
+    /** The wait of the thread that has waited most. Unlike the sum, it grows more slowly than time passes. */
+    public Duration longest() {
+        return Duration.ofNanos(waits().max().orElse(0));
+    }
+
+    private LongStream waits() {
         look();
-        long nanos = latest.entrySet().stream()
-                .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
-                .sum();
-        return Duration.ofNanos(nanos);
+        return latest.entrySet().stream()
+                .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L));
     }
 
     private static Map<Path, Long> nanosByThread(List<Scrimp> processes) {
