@@ -29,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +46,9 @@ final class CommandedBalancer implements AutoCloseable {
     private final int port = RefusingAddress.portForLater();
     private LoadBalancer balancer;
 
+    /** Once the process no longer reads lb.yaml, commands find it by these variables. */
+    private Map<String, String> locating = Map.of();
+
     CommandedBalancer(Path directory) throws Exception {
         this.directory = directory;
         origin = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -56,6 +60,10 @@ final class CommandedBalancer implements AutoCloseable {
         Files.createDirectory(directory.resolve("apps.d"));
         configure("");
         start();
+    }
+
+    int port() {
+        return port;
     }
 
     int originPort() {
@@ -85,13 +93,45 @@ final class CommandedBalancer implements AutoCloseable {
         await().until(() -> balancer.notReady().isEmpty());
     }
 
+    /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
+    void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
+        stop();
+        locating = Map.of("SCRIMP_STATE_DIR", directory.resolve("state").toString());
+        Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
+        environment.putAll(variables);
+        environment.putAll(Map.of(
+                "SCRIMP_BIND_ADDRESS",
+                "127.0.0.1",
+                "SCRIMP_PORT",
+                "0",
+                "SCRIMP_ADMIN_ADDRESS",
+                "127.0.0.1:0",
+                "SCRIMP_ADMIN_TOKEN",
+                ADMIN_TOKEN,
+                "SCRIMP_CLUSTER_SECRET",
+                SECRET,
+                "SCRIMP_STATE_DIR",
+                directory.resolve("state").toString(),
+                "SCRIMP_APPLICATION_CONFIG_DIR",
+                directory.resolve("apps.d").toString()));
+        var request = new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
+        balancer = LoadBalancer.start(
+                new ConfigLoader(ScrimpModules.schema(), environment, searchPath).load(request),
+                new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
+        await().until(() -> balancer.notReady().stream().allMatch(reason -> reason.contains("all applications with")));
+    }
+
+    boolean isReady() {
+        return balancer.notReady().isEmpty();
+    }
+
     void stop() {
         balancer.close();
     }
 
     /** Runs a command that must succeed, and returns its standard output. */
     String command(String... line) {
-        String[] flags = line[0].equals("restore")
+        String[] flags = line[0].equals("restore") || !locating.isEmpty()
                 ? new String[0]
                 : new String[] {"-c", directory.resolve("lb.yaml").toString()};
         var text = new StringWriter();
@@ -99,7 +139,7 @@ final class CommandedBalancer implements AutoCloseable {
         var out = new PrintWriter(text, true);
         int code = new ScrimpProgram(
                         new DefaultRoleRunner(out),
-                        Map.of(),
+                        locating,
                         List.of(),
                         out,
                         new PrintWriter(errors, true),

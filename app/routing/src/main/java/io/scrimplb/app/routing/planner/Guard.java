@@ -1,8 +1,10 @@
 package io.scrimplb.app.routing.planner;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.Route;
 import java.util.Comparator;
 import java.util.List;
@@ -31,15 +33,18 @@ public record Guard(
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;
 
-    /** Maximum number of ended guards that are kept. If an older one returns from a peer, its route only closes again. */
-    public static final int MAX_ENDED = 1_000;
+    /**
+     * Maximum number of ended guards that are kept: as many as one command can end. If an older one returns from a peer,
+     * its route only closes again.
+     */
+    public static final int MAX_ENDED = MAX_ROUTES;
 
     /** Orders the changes to one route's guard. In a tie, more protection wins. */
     public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::stampMillis)
             .thenComparingInt(guard -> guard.protections().size())
             .thenComparing(Guard::toString);
 
-    /** The layers of settings whose access filters count. Defaults do not. */
+    /** The layers of settings whose access filters count. Defaults are guarded by {@link DefaultsCheck}. */
     public enum Layer {
         DEFINITION,
         OVERRIDE
@@ -53,6 +58,8 @@ public record Guard(
      * @param closesContainer whether the filters are a container's, and refuse every request by default
      * @param source the identity of the definition, or the application name of the override
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
+     * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
+     * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
      */
     public record Protection(
             Layer layer,
@@ -60,7 +67,27 @@ public record Guard(
             @JsonInclude(NON_DEFAULT) String summary,
             @JsonInclude(NON_DEFAULT) boolean closesContainer,
             String source,
-            long timeMillis) {}
+            long timeMillis,
+            @JsonInclude(NON_EMPTY) List<String> filters,
+            @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy) {
+        /** Maximum number of hashes in {@link #filters}, because each guard stores them for each of its sources. */
+        static final int MAX_FILTERS = 8;
+
+        public Protection {
+            filters = filters.size() > MAX_FILTERS
+                    ? List.of()
+                    : filters.stream().distinct().sorted().toList();
+        }
+
+        /** Returns whether every filter of {@code other} is known to be among these filters. */
+        boolean includes(Protection other) {
+            return !other.filters.isEmpty() && filters.containsAll(other.filters);
+        }
+
+        Protection withTime(long millis) {
+            return new Protection(layer, hash, summary, closesContainer, source, millis, filters, protectedBy);
+        }
+    }
 
     public Guard {
         protections = List.copyOf(protections);

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -47,6 +48,9 @@ final class RouteAssignment {
 
     /** The routes that a guard keeps from an application, each with the definition of that application. */
     private final Map<Route, Candidate> heldBack = new HashMap<>();
+
+    /** The routes that are closed because their definitions are refused. */
+    private final Set<Route> invalid = new HashSet<>();
 
     /** The served applications that rewrite paths, by host and name. */
     private final Map<String, Map<String, MergedApplication>> rewriting = new HashMap<>();
@@ -227,7 +231,7 @@ final class RouteAssignment {
                     .forEach(route ->
                             close(route, refusal.definition().application().name()));
         }
-        Set<Route> invalid = Set.copyOf(closed.keySet());
+        invalid.addAll(closed.keySet());
 
         Map<Route, String> guarded = guards.routes();
         guarded.keySet().removeAll(served.keySet());
@@ -277,9 +281,18 @@ final class RouteAssignment {
                 if (route.host().startsWith("*") && application.isLimited()) {
                     login.hosts().stream()
                             .filter(host -> Claims.covers(route.host(), host))
-                            .forEach(host -> close(new Route(route.kind(), route.port(), host, "/"), login.name()));
+                            .forEach(host -> closeLoginHost(
+                                    new Route(route.kind(), route.port(), host, "/"), login, application));
                 }
             });
+        }
+    }
+
+    private void closeLoginHost(Route route, LoginConfig login, MergedApplication limited) {
+        close(route, login.name());
+        if (closed.containsKey(route)) {
+            findings.add(RegistryProblem.LOGIN_HOST_CLOSED.about(
+                    login.name(), arg("host", route.host()), arg("other", limited.name())));
         }
     }
 
@@ -347,6 +360,10 @@ final class RouteAssignment {
         // A stopped container that holds nobody back is an outage, and not a closed route.
         idle.removeIf(route -> served.containsKey(route) && !claimants.containsKey(route));
         SortedMap<Route, ClosedRoute> described = new TreeMap<>(Route.ORDER);
+        List<Route> wildcards = served.keySet().stream()
+                .filter(route -> route.host().startsWith("*"))
+                .sorted(Route.ORDER)
+                .toList();
         for (Route route : idle) {
             Guards.Requirement required = guards.requirement(route);
             Optional<Candidate> next = Optional.ofNullable(claimants.get(route))
@@ -355,6 +372,15 @@ final class RouteAssignment {
                             && covering.name().equals(required.application())
                             && !closed.containsKey(route))
                     .isEmpty()) {
+                Optional<Candidate> waiting = next.or(() -> wildcards.stream()
+                        .filter(wildcard -> hides(route, wildcard))
+                        .findFirst()
+                        .map(served::get)
+                        .map(MergedApplication::first));
+                boolean holdsBack = waiting.isPresent()
+                        || invalid.contains(route)
+                        || (sharesServer(route)
+                                && rewritingBeside(route).findAny().isPresent());
                 described.put(
                         route,
                         new ClosedRoute(
@@ -362,10 +388,20 @@ final class RouteAssignment {
                                 route.host(),
                                 required.application(),
                                 required.protection(),
-                                effect(route, next)));
+                                effect(route, waiting),
+                                holdsBack));
             }
         }
         return described;
+    }
+
+    /** Returns whether a closed route, such as {@code a.example.com/}, takes requests from {@code *.example.com/api}. */
+    private static boolean hides(Route closed, Route wildcard) {
+        return closed.kind() == wildcard.kind()
+                && closed.port() == wildcard.port()
+                && !closed.host().equals(wildcard.host())
+                && Claims.covers(wildcard.host(), closed.host())
+                && prefixes(wildcard.path()).contains(closed.path());
     }
 
     private String effect(Route route, Optional<Candidate> next) {
@@ -380,6 +416,9 @@ final class RouteAssignment {
                 .sorted()
                 .toList();
         return "Once reopened, " + direct + "."
+                + next.map(candidate ->
+                                ProtectionText.admitted(candidate.settings().filters()))
+                        .orElse("")
                 + (sharesServer(route) && !rewriters.isEmpty()
                         ? " Its paths are then also served through " + Findings.listed(rewriters) + "."
                         : "");

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.problems;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -227,13 +228,13 @@ final class ApplicationProblems {
         boolean overridden =
                 shared.application(name).endpoint(endpoint.address()).state() != AdminState.ENABLED;
         if (!wholeMachine && !overridden && !machine.isEmpty()) {
-            return "with 'scrimp drain " + name + " --undo' on " + machine;
+            return "with 'scrimp drain " + QuotedText.forShell(name) + " --undo' on " + machine;
         }
         if (!drained.onBackend()) {
             return "in the console";
         }
-        return "with 'scrimp drain " + (wholeMachine ? "" : name + " ") + "--undo --backend " + machine
-                + "' on a load balancer, or in the console";
+        return "with 'scrimp drain" + (wholeMachine ? "" : " " + QuotedText.forShell(name)) + " --undo --backend "
+                + QuotedText.forShell(machine) + "' on a load balancer, or in the console";
     }
 
     private static boolean takesNewClients(Assessment judged) {

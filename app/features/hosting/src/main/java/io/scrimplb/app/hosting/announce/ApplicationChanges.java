@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -22,6 +23,7 @@ import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
@@ -36,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -92,8 +95,14 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param after the file to write
      * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
      *     destination set earlier by {@code scrimp deploy}
+     * @param notes one line for each way in which the file differs from what the user typed
      */
-    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
+    public record Change(
+            String name, ApplicationFile before, ApplicationFile after, boolean setsTarget, List<String> notes) {
+        Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
+            this(name, before, after, setsTarget, List.of());
+        }
+
         /** Returns the first endpoint of each new or modified application. */
         List<Application> changed() {
             return after.applications().stream()
@@ -160,6 +169,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private final Announcer announcer;
     private final Deploys deploys;
     private final Optional<ContainerWatcher> containers;
+    private final TargetHosts hosts;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
@@ -176,7 +186,12 @@ public final class ApplicationChanges implements MembershipEvents {
         this.announcer = announcer;
         this.deploys = deploys;
         this.containers = containers;
+        this.hosts = new TargetHosts(containers);
         this.cluster = cluster;
+    }
+
+    public TargetHosts hosts() {
+        return hosts;
     }
 
     @Override
@@ -224,7 +239,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (invalid != null && !atSocket) {
             throw new RefusedException(invalid.path()
                     + " contains an error; to correct the file, run this on the application's machine: scrimp edit "
-                    + name);
+                    + QuotedText.forShell(name));
         }
         if (invalid != null && invalid.text().isEmpty()) {
             throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
@@ -256,16 +271,36 @@ public final class ApplicationChanges implements MembershipEvents {
             if (present.isEmpty()) {
                 ApplicationFile created =
                         files.create(name).with(flag, settings).withMissingDirsAllowed();
-                return checked(new Change(name, created.deleted(), created, setsTarget));
+                return withContainer(checked(new Change(name, created.deleted(), created, setsTarget)));
             }
             ApplicationFile before = valid(present.get(), name);
             // The file was valid, so any path outside allowed-dirs comes from the caller.
-            return checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+            Change change =
+                    checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+            return setsTarget ? withContainer(change) : change;
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
+    }
+
+    /** Replaces a host name by the container that it stands for, because the engine reports changes sooner than a lookup. */
+    private Change withContainer(Change change) throws UneditableException {
+        List<Application> endpoints = change.after().endpoints(change.name());
+        Optional<String> container = endpoints.size() == 1 ? hosts.containerOf(endpoints.get(0)) : Optional.empty();
+        if (container.isEmpty()) {
+            return change;
+        }
+        Application typed = endpoints.get(0);
+        ApplicationFile after = change.after()
+                .with(
+                        ApplicationFlag.parseChange(change.name() + "=" + typed.applicationPort()),
+                        Json.object().put("container", container.get()))
+                .withMissingDirsAllowed();
+        String note = change.name() + " follows the container " + container.get() + " instead of the host name "
+                + typed.host() + ", so requests wait while it is re-created";
+        return checked(new Change(change.name(), change.before(), after, change.setsTarget(), List.of(note)));
     }
 
     /**
@@ -283,14 +318,15 @@ public final class ApplicationChanges implements MembershipEvents {
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
         if (file.endpoints(name).isEmpty()) {
             throw new RefusedException(
-                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + name);
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit "
+                            + QuotedText.forShell(name));
         }
         return file;
     }
 
     private static RefusedException uneditable(String name, UneditableException cause) {
         return new RefusedException("the application's file cannot be changed automatically, because "
-                + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
+                + cause.getMessage() + "; make the change yourself with: scrimp edit " + QuotedText.forShell(name));
     }
 
     private static Change checked(Change change) {
@@ -338,17 +374,13 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /** Refuses a port of this process's own container, unless an application really runs in that container. */
-    private static void checkOutsideContainer(Application application) throws RefusedException {
+    static void checkOutsideContainer(Application application) throws RefusedException {
         String host = application.host();
         int port = application.applicationPort();
         boolean own = application.hasPort()
                 && application.local().isEmpty()
                 && (host == null ? application.endpoint() == null : NetworkTypes.isLoopback(host));
-        if (own
-                && SocketTable.listeners(
-                                new InetSocketAddress("127.0.0.1", port),
-                                !application.protocol().usesTcp())
-                        .isEmpty()) {
+        if (own && !SocketTable.hasListener(new InetSocketAddress("127.0.0.1", port), application.protocol())) {
             throw new RefusedException("nothing listens on port " + port
                     + " inside the container of Scrimp LB. For a port of the host, write host.docker.internal:"
                     + port + ", and for another container, NAME:" + port);
@@ -364,7 +396,10 @@ public final class ApplicationChanges implements MembershipEvents {
     public synchronized Placement apply(Change change) throws RefusedException {
         List<Path> paths = change.namesPathOrUnit() ? change.after().missingAllowedDirs() : List.of();
         try {
-            return saveAndAwait(change, files.allow(paths));
+            return saveAndAwait(
+                    change,
+                    Stream.concat(change.notes().stream(), files.allow(paths).stream())
+                            .toList());
         } catch (IOException e) {
             throw new RefusedException("allowed-dirs cannot be extended: " + IoErrorText.text(e));
         } catch (RefusedException e) {
@@ -375,6 +410,10 @@ public final class ApplicationChanges implements MembershipEvents {
 
     private Placement saveAndAwait(Change change, List<String> notes) throws RefusedException {
         boolean changes = !change.after().text().equals(change.before().text());
+        List<String> newlyGuarded = new ArrayList<>();
+        for (Application application : change.changed()) {
+            newlyGuarded.addAll(ask(Inquiry.Question.ADDING, application).urls());
+        }
         if (changes) {
             save(change.after(), change.name());
         }
@@ -400,12 +439,31 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (RefusedException e) {
             if (changes) {
                 save(change.before(), change.name());
+                reopenAfterRefusal(newlyGuarded, e);
             }
             throw e;
         }
     }
 
-    private void save(ApplicationFile file, String name) throws RefusedException {
+    /**
+     * Ends the guards that a change has set before it was refused and undone.
+     *
+     * @param urls the routes that had no guard before the change
+     * @throws RefusedException if a route stays closed; the message begins with that of {@code refusal}
+     */
+    synchronized void reopenAfterRefusal(List<String> urls, RefusedException refusal) throws RefusedException {
+        try {
+            for (String url : urls) {
+                var unused = askAll(Inquiry.Question.REOPENING, url);
+            }
+        } catch (RefusedException e) {
+            throw new RefusedException(
+                    refusal.getMessage()
+                            + " (the change was undone, but may have left a closed route; see 'scrimp status' on a load balancer)");
+        }
+    }
+
+    void save(ApplicationFile file, String name) throws RefusedException {
         try {
             files.save(file, name);
         } catch (IOException e) {
@@ -576,14 +634,42 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Reopens the closed routes of a host or a URL.
+     * Reopens the closed routes of a host, a pattern or a URL.
      *
      * @param dryRun whether only to tell what would happen
-     * @return one line for each route, which says what becomes public
+     * @return lines of text that say what becomes public
      */
     public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
-        return askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+        Optional<String> skipped = Inquiry.isPattern(hostOrUrl) ? describeSkipped(hostOrUrl) : Optional.empty();
+        List<String> notes = askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
                 .notes();
+        if (notes.isEmpty() && skipped.isPresent()) {
+            throw new RefusedException("nothing was reopened. " + skipped.get());
+        }
+        return Stream.concat(notes.stream(), skipped.stream()).toList();
+    }
+
+    /**
+     * Names the routes that a pattern skips, if there are any.
+     *
+     * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
+     */
+    private Optional<String> describeSkipped(String pattern) throws RefusedException {
+        List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream()
+                .map(Placement::urls)
+                .distinct()
+                .toList();
+        String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+        if (lists.size() > 1) {
+            throw new RefusedException(
+                    "nothing was reopened, because the load balancers differ in which of these routes"
+                            + " an application would then serve: " + routes
+                            + ". Reopen them by their URLs, or use a narrower pattern");
+        }
+        return routes.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Skipped, because an application would then serve them: " + routes
+                        + ". Reopen these by their URLs.");
     }
 
     /**
@@ -591,6 +677,13 @@ public final class ApplicationChanges implements MembershipEvents {
      * and would guard its routes again.
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
+        return Collections.max(
+                askEach(question, subject),
+                Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
+                        .thenComparing(answer -> answer.notes().size()));
+    }
+
+    private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
         TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -611,10 +704,10 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             received.putAll(collect(awaited, ASK_AGAIN.after(round)));
         }
-        return received.values().stream()
-                .max(Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
-                        .thenComparing(answer -> answer.notes().size()))
-                .orElseThrow(() -> new RefusedException(NO_ANSWER));
+        if (received.isEmpty()) {
+            throw new RefusedException(NO_ANSWER);
+        }
+        return List.copyOf(received.values());
     }
 
     /** Returns the first answer to each of the numbered inquiries that is answered in time. */

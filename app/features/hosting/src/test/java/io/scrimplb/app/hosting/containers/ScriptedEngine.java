@@ -97,6 +97,7 @@ public final class ScriptedEngine implements AutoCloseable {
                 false,
                 true,
                 Map.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -61,6 +61,7 @@ public final class FilterSchema {
         }
     });
 
+    /** Error messages never quote the value, because it may be a secret, and viewers can read them. */
     static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
         if (HEADER_VALUE.matcher(text).matches()) {
             try {
@@ -70,9 +71,7 @@ public final class FilterSchema {
             }
             return text;
         }
-        throw new BadValueException(
-                "must be 1 to 4096 printable ASCII characters without leading or trailing spaces, not "
-                        + QuotedText.quote(text));
+        throw new BadValueException("must be 1 to 4096 printable ASCII characters without leading or trailing spaces");
     });
 
     /**
@@ -274,6 +273,11 @@ public final class FilterSchema {
                             new TreeMap<>(
                                     EverydayAccess.KEYS.stream().collect(Collectors.toMap(key -> key, key -> key))))),
             "Keys of the application's definition that this document replaces instead of adding to them.");
+
+    public static final Key<Map<String, String>> REPLACED_HASHES = Key.of(
+            "replaced-hashes",
+            new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
+            "Written by the load balancer, so that it notices when the definition changes a replaced key.");
 
     private FilterSchema() {}
 
