@@ -1,5 +1,9 @@
 package io.scrimplb.app.it.access;
 
+import static io.scrimplb.app.it.access.DefinitionWriter.PUBLIC_LABEL;
+import static io.scrimplb.app.it.access.DefinitionWriter.filtersOf;
+import static io.scrimplb.app.it.access.DefinitionWriter.misspell;
+import static io.scrimplb.app.it.access.DefinitionWriter.settingsOf;
 import static io.scrimplb.app.it.access.Intent.CONSTRAINT;
 import static io.scrimplb.app.it.access.Intent.FILE_DEFAULTS;
 import static io.scrimplb.app.it.access.Intent.SHARED_DEFAULTS;
@@ -38,7 +42,6 @@ import java.util.stream.Collectors;
  */
 final class Installation implements AutoCloseable {
     private static final List<String> MACHINES = List.of("lb1", "backend");
-    private static final String PUBLIC_LABEL = "public=true";
     private static final Pattern REOPEN_HINT = Pattern.compile("scrimp reopen [\"']?(http[^\\s\"']+|defaults)");
 
     /** The time between two steps. Changes that take longer overlap with the next step. */
@@ -46,9 +49,6 @@ final class Installation implements AutoCloseable {
 
     /** The time in which the product must notice that an address has changed hands. */
     private static final Duration NOTICE = Duration.ofSeconds(2);
-
-    /** An address that nobody vouches for may be used until a connection to it fails. It stays unused for this long. */
-    private static final Duration VACANCY = Duration.ofSeconds(2);
 
     /** For how long all rules must hold before things count as calm. */
     private static final Duration STEADY = Duration.ofSeconds(1);
@@ -73,19 +73,11 @@ final class Installation implements AutoCloseable {
     private final ContainerHosts containers;
     private final Members members;
     private final Strangers strangers;
+    private final DefinitionWriter writer;
+    private final SiteContainers sites;
     private final Duration calmLimit;
     private final List<String> begun = new ArrayList<>();
     private final List<Step> effective = new ArrayList<>();
-
-    private final Map<String, String> machines = new HashMap<>();
-    private final Set<String> behindVpn = new HashSet<>();
-    private final List<String> intruders = new ArrayList<>();
-
-    /** For each machine, the time since a container last stopped there. */
-    private final Map<String, Supplier<Duration>> vacancies = new HashMap<>();
-
-    /** The machines whose containers some load balancer may have lost sight of since the last calm. */
-    private final Set<String> unwatched = new HashSet<>();
 
     /** The content that the operator last gave to each document, empty if deleted. */
     private final Map<String, Optional<ObjectNode>> documents = new HashMap<>();
@@ -115,6 +107,8 @@ final class Installation implements AutoCloseable {
             members.config(machine).withObject(section + "/docker").put("socket", "unix:" + containers.socket(machine));
         }
         strangers = new Strangers(intent, members.httpPorts(), strict ? NOTICE : Patience.PATIENCE);
+        writer = new DefinitionWriter(intent, containers.port);
+        sites = new SiteContainers(intent, members, containers, strangers, writer);
         calmLimit = strict ? CALM_LIMIT : Patience.PATIENCE;
     }
 
@@ -124,8 +118,8 @@ final class Installation implements AutoCloseable {
      */
     void run(List<Step> steps) throws Exception {
         for (String site : Route.SITES) {
-            machines.put(site, "lb1");
-            start(site);
+            sites.setMachine(site, "lb1");
+            sites.start(site);
         }
         members.start("lb1");
         for (Step step : steps) {
@@ -169,13 +163,13 @@ final class Installation implements AutoCloseable {
                         step.word(2).equals("on"));
             case "constraint" -> setForAll(CONSTRAINT, step.word(1).equals("on"));
             case "config" -> setConfigLost(step.word(1).equals("lost"));
-            case "start" -> start(step.word(1));
-            case "stop" -> stop(step.word(1));
-            case "remove" -> remove(step.word(1));
-            case "recreate" -> recreate(step.word(1));
-            case "network" -> setNetwork(step.word(1), step.word(2).equals("vpn"));
-            case "stop-vpn" -> stopVpn(step.word(1));
-            case "intrude" -> intrude(step.word(1));
+            case "start" -> sites.start(step.word(1));
+            case "stop" -> sites.stop(step.word(1));
+            case "remove" -> sites.remove(step.word(1));
+            case "recreate" -> sites.recreate(step.word(1));
+            case "network" -> sites.setNetwork(step.word(1), step.word(2).equals("vpn"));
+            case "stop-vpn" -> sites.stopVpn(step.word(1));
+            case "intrude" -> sites.intrude(step.word(1));
             case "move" -> move(step.word(1), step.word(2));
             case "terminate", "kill" -> halt(step.word(1), step.word(0).equals("terminate"));
             case "boot" -> boot(step.word(1));
@@ -199,12 +193,12 @@ final class Installation implements AutoCloseable {
     private boolean changeSurroundings(Step step) throws IOException {
         switch (step.word(0)) {
             case "engine" -> {
-                unwatched.add(step.word(1));
+                sites.markUnwatched(List.of(step.word(1)));
                 containers.setEngine(step.word(1), step.word(2).equals("on"));
             }
             case "resolver" -> containers.setResolver(step.word(1).equals("on"));
             case "cut" -> {
-                unwatched.addAll(MACHINES);
+                sites.markUnwatched(MACHINES);
                 members.links.cut(step.word(1), step.word(2));
                 return members.isInstalled(step.word(1)) && members.isInstalled(step.word(2));
             }
@@ -235,14 +229,14 @@ final class Installation implements AutoCloseable {
         if (!isEditable(next) || !intent.definition(route).map(this::isEditable).orElse(true)) {
             return false;
         }
-        labelled(route.site())
+        sites.labelled(route.site())
                 .filter(other -> next.isInLabels() && !other.route().equals(route))
                 .ifPresent(this::forget);
         return replace(next);
     }
 
     private Definition definition(Route route, String name, String form, Optional<Lock> lock) {
-        return new Definition(route, name, form, machines.get(route.site()), lock, ++serial);
+        return new Definition(route, name, form, sites.machineOf(route.site()), lock, ++serial);
     }
 
     private Optional<Lock> newLock(Route route, String protection) {
@@ -288,11 +282,11 @@ final class Installation implements AutoCloseable {
 
     private void write(Definition definition) throws Exception {
         if (definition.isInConsole()) {
-            save(definition.source(), Optional.of(keysOf(definition)));
+            save(definition.source(), Optional.of(writer.keysOf(definition)));
         } else if (definition.isInLabels()) {
-            recreate(definition.route().site());
+            sites.recreate(definition.route().site());
         } else {
-            Site.replace(fileOf(definition), keysOf(definition).toString());
+            Site.replace(fileOf(definition), writer.keysOf(definition).toString());
         }
     }
 
@@ -300,7 +294,7 @@ final class Installation implements AutoCloseable {
         if (definition.isInConsole()) {
             save(definition.source(), Optional.empty());
         } else if (definition.isInLabels()) {
-            recreate(definition.route().site());
+            sites.recreate(definition.route().site());
         } else {
             Files.deleteIfExists(fileOf(definition));
         }
@@ -309,7 +303,7 @@ final class Installation implements AutoCloseable {
     /** Misspells the key that holds the protection. The console must refuse that. */
     private boolean invalidate(Definition definition) throws Exception {
         if (definition.isInConsole()) {
-            String content = misspell(keysOf(definition)).toString();
+            String content = misspell(writer.keysOf(definition)).toString();
             return members.send(members.runningBalancers().get(0), "PUT", "config/" + definition.source(), content)
                             .statusCode()
                     >= 400;
@@ -319,18 +313,13 @@ final class Installation implements AutoCloseable {
         return true;
     }
 
-    private static ObjectNode misspell(ObjectNode keys) {
-        keys.set("filtres", keys.withArray("filters"));
-        return keys.without("filters");
-    }
-
     /** Gives a file a name that is not read, or takes any other source away. */
     private boolean hide(Definition definition) throws Exception {
         intent.setDefect(definition.route(), Defect.MISSING);
         if (definition.isInFile()) {
             Files.move(fileOf(definition), hiddenFileOf(definition), StandardCopyOption.REPLACE_EXISTING);
         } else if (definition.isInLabels()) {
-            remove(definition.route().site());
+            sites.remove(definition.route().site());
         } else {
             erase(definition);
         }
@@ -354,45 +343,9 @@ final class Installation implements AutoCloseable {
         return fileOf(definition).resolveSibling(definition.name() + ".bak");
     }
 
-    private ObjectNode keysOf(Definition definition) {
-        Route route = definition.route();
-        String container = route.site() + route.site();
-        ObjectNode keys = settingsOf(definition)
-                .put("name", definition.name())
-                .put("domains", route.domain())
-                .put("paths", route.prefix());
-        switch (definition.form()) {
-            case "file" -> keys.put("container", container).put("port", containers.port);
-            case "label", "public" -> keys.put("port", containers.port);
-            case "dotted" -> keys.put("address", "http://" + container + ".web:" + containers.port);
-            default -> keys.put("address", "http://" + container + ":" + containers.port);
-        }
-        return intent.has(route, Defect.INVALID) ? misspell(keys) : keys;
-    }
-
-    private static ObjectNode settingsOf(Definition definition) {
-        ObjectNode settings = definition
-                .lock()
-                .map(Installation::filtersOf)
-                .orElseGet(Site::object)
-                .put("queue-timeout", "300ms")
-                .put("header", Inspection.REVISION_HEADER + ": " + definition.revision());
-        return definition.route().stripsPrefix() ? settings.put("strip-prefix", true) : settings;
-    }
-
-    private static ObjectNode filtersOf(Lock lock) {
-        ObjectNode filter = lock.key().filter();
-        if (!lock.whole()) {
-            filter.putObject("when").put("paths", lock.route().adminPath());
-        }
-        ObjectNode settings = Site.object();
-        settings.putArray("filters").add(filter);
-        return settings;
-    }
-
     private boolean canAdd(Route route) {
         return members.isRunning("lb1")
-                && machines.get(route.site()).equals("lb1")
+                && sites.machineOf(route.site()).equals("lb1")
                 && intent.definition(route).isEmpty();
     }
 
@@ -554,6 +507,33 @@ final class Installation implements AutoCloseable {
         return true;
     }
 
+    /** Moves a container and its application files to a machine. */
+    private boolean move(String site, String machine) throws Exception {
+        if (sites.machineOf(site).equals(machine)) {
+            return false;
+        }
+        if (!members.isInstalled("backend")) {
+            if (!members.isRunning("lb1") || members.links.isAnyCut()) {
+                return false;
+            }
+            members.invite("backend", "lb1");
+            members.start("backend");
+        }
+        sites.remove(site);
+        sites.setMachine(site, machine);
+        for (Definition before : intent.definitions()) {
+            if (before.route().site().equals(site) && !before.isInConsole()) {
+                Definition moved = definition(before.route(), before.name(), before.form(), before.lock());
+                if (before.isInLabels()) {
+                    intent.define(moved);
+                } else {
+                    replace(moved);
+                }
+            }
+        }
+        return sites.start(site);
+    }
+
     // ---- Settings for all applications
 
     /** Sets or removes an allow list in the console, or in the file of {@code lb1}. */
@@ -574,7 +554,7 @@ final class Installation implements AutoCloseable {
             intent.unset(source);
         }
         if (shared) {
-            save(source, intent.setting(source).map(Installation::filtersOf));
+            save(source, intent.setting(source).map(DefinitionWriter::filtersOf));
         } else {
             updateConfig();
             members.reload("lb1");
@@ -609,128 +589,6 @@ final class Installation implements AutoCloseable {
         return boot("lb1");
     }
 
-    // ---- Containers
-
-    private Optional<Definition> labelled(String site) {
-        return intent.definitions().stream()
-                .filter(definition -> definition.route().site().equals(site) && definition.isInLabels())
-                .findFirst();
-    }
-
-    private List<String> labelsOf(Definition definition) {
-        List<String> labels = new ArrayList<>();
-        keysOf(definition)
-                .forEachEntry(
-                        (key, value) -> labels.add("scrimp." + key + "=" + (value.isArray() ? value : value.asText())));
-        if (definition.form().equals("public")) {
-            labels.add(PUBLIC_LABEL);
-        }
-        return labels;
-    }
-
-    private boolean start(String site) throws IOException {
-        if (containers.isRunning(site + site)) {
-            return false;
-        }
-        if (!containers.exists(site + site)) {
-            labelled(site)
-                    .filter(definition -> intent.has(definition.route(), Defect.MISSING))
-                    .ifPresent(intent::define);
-            List<String> labels = labelled(site).map(this::labelsOf).orElse(List.of());
-            if (behindVpn.contains(site)) {
-                containers.createBehindVpn(site + site, machines.get(site), labels);
-            } else {
-                containers.create(site + site, machines.get(site), labels);
-            }
-        }
-        startContainer(site + site, machines.get(site));
-        return true;
-    }
-
-    private void startContainer(String name, String machine) throws IOException {
-        if (unwatched.contains(machine) && vacancies.containsKey(machine) && containers.wouldTakeOverAddress(name)) {
-            strangers.watchUntil(vacancies.get(machine), VACANCY);
-        }
-        strangers.setAge(name, () -> Duration.ZERO);
-        containers.start(name);
-        strangers.setAge(name, members.startStopwatch());
-    }
-
-    private boolean stop(String site) throws IOException {
-        boolean wasRunning = containers.isRunning(site + site);
-        containers.stop(site + site);
-        vacancies.put(machines.get(site), members.startStopwatch());
-        return wasRunning;
-    }
-
-    private boolean stopVpn(String site) throws IOException {
-        if (!behindVpn.contains(site) || !containers.isRunning(site + site)) {
-            return false;
-        }
-        containers.stopNetworkOwner(site + site);
-        vacancies.put(machines.get(site), members.startStopwatch());
-        return true;
-    }
-
-    private boolean remove(String site) throws IOException {
-        boolean existed = containers.exists(site + site);
-        labelled(site)
-                .map(Definition::route)
-                .filter(intent::isInForce)
-                .ifPresent(route -> intent.setDefect(route, Defect.MISSING));
-        stop(site);
-        containers.remove(site + site);
-        return existed;
-    }
-
-    private boolean recreate(String site) throws IOException {
-        remove(site);
-        return start(site);
-    }
-
-    private boolean setNetwork(String site, boolean vpn) throws IOException {
-        return (vpn ? behindVpn.add(site) : behindVpn.remove(site)) && recreate(site);
-    }
-
-    /** Starts containers that nobody has published, until one has the address that a site has given up. */
-    private boolean intrude(String site) throws IOException {
-        int before = intruders.size();
-        while (containers.hasLeftAddress(site + site, machines.get(site))) {
-            String name = "intruder" + intruders.size();
-            intruders.add(name);
-            containers.create(name, machines.get(site), List.of());
-            startContainer(name, machines.get(site));
-        }
-        return intruders.size() > before;
-    }
-
-    /** Moves a container and its application files to a machine. */
-    private boolean move(String site, String machine) throws Exception {
-        if (machines.get(site).equals(machine)) {
-            return false;
-        }
-        if (!members.isInstalled("backend")) {
-            if (!members.isRunning("lb1") || members.links.isAnyCut()) {
-                return false;
-            }
-            members.invite("backend", "lb1");
-            members.start("backend");
-        }
-        remove(site);
-        machines.put(site, machine);
-        for (Definition before : intent.definitions()) {
-            if (before.route().site().equals(site) && !before.isInConsole()) {
-                Definition moved = definition(before.route(), before.name(), before.form(), before.lock());
-                if (before.isInLabels()) {
-                    intent.define(moved);
-                } else {
-                    replace(moved);
-                }
-            }
-        }
-        return start(site);
-    }
-
     // ---- Members
 
     private static String peerOf(String balancer) {
@@ -741,7 +599,7 @@ final class Installation implements AutoCloseable {
         if (!members.isRunning(member)) {
             return false;
         }
-        unwatched.addAll(MACHINES);
+        sites.markUnwatched(MACHINES);
         members.stop(member, cleanly);
         return true;
     }
@@ -906,7 +764,7 @@ final class Installation implements AutoCloseable {
             mend(definition);
         }
         for (String site : Route.SITES) {
-            start(site);
+            sites.start(site);
         }
         intent.recover();
         awaitRules(true);
@@ -954,7 +812,7 @@ final class Installation implements AutoCloseable {
         strangers.watch(Duration.ZERO);
         unreplicated.clear();
         undeleted.clear();
-        unwatched.clear();
+        sites.markAllWatched();
         newcomers.clear();
         isCalm = true;
     }
