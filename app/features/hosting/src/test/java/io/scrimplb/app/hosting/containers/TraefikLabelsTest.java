@@ -560,6 +560,14 @@ final class TraefikLabelsTest {
         assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"scrimp.filters=[{\"allow\":\"10.1.0.0/16\"}]", "scrimp.filters.0.allow=10.1.0.0/16"})
+    void theConstraintAddsToAContainersOwnFiltersInEitherForm(String label) throws Exception {
+        configure(CONSTRAINT);
+        run("web", RULE + label);
+        assertThat(routes()).singleElement().asString().contains("10.1.0.0/16", "10.0.0.0/8");
+    }
+
     @Test
     void anImageCannotMarkItselfAsPublic() throws Exception {
         configure(CONSTRAINT);

@@ -28,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,12 @@ public final class ApplicationLabels {
      * name has eight parts.
      */
     private static final int MAX_PARTS = 16;
+
+    /**
+     * The filters of a constraint or of Traefik's middlewares arrive as labels with numbers of 8000 or more. They follow
+     * the container's own filters, even if those are all in one label.
+     */
+    private static final Pattern ADDED_FILTER = Pattern.compile(ROOT + "\\.filters\\.[89][0-9]{3}(\\..*)?");
 
     private static final ObjectType TYPE = ApplicationSchema.withCommon(
             ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, SleepSchema.SLEEP_AFTER);
@@ -133,12 +141,21 @@ public final class ApplicationLabels {
     private ConfigNode node(@Nullable ValueType<?> type, SortedMap<String, String> below, String path) {
         String own = below.get("");
         if (own != null) {
-            if (below.size() > 1) {
+            SortedMap<String, String> parts = new TreeMap<>(below);
+            parts.remove("");
+            ConfigNode whole = value(type, own, path);
+            if (!parts.isEmpty()) {
+                if (parts.keySet().stream().map(part -> path + "." + part).allMatch(ADDED_FILTER.asMatchPredicate())) {
+                    return new Sequence(
+                            origin,
+                            Stream.concat(entriesOf(whole), entriesOf(node(type, parts, path)))
+                                    .toList());
+                }
                 addProblem(
                         path,
                         "is set both as a whole (in one label) and key by key (in separate labels); use only one form");
             }
-            return value(type, own, path);
+            return whole;
         }
         Map<String, SortedMap<String, String>> byPart = new LinkedHashMap<>();
         below.forEach((name, value) -> {
@@ -159,6 +176,10 @@ public final class ApplicationLabels {
         Map<String, ConfigNode> entries = new LinkedHashMap<>();
         byPart.forEach((part, rest) -> entries.put(part, node(typeOf(type, part), rest, Values.join(path, part))));
         return Mapping.of(origin, entries);
+    }
+
+    private static Stream<ConfigNode> entriesOf(ConfigNode node) {
+        return node instanceof Sequence list ? list.elements().stream() : Stream.of(node);
     }
 
     private static @Nullable ValueType<?> typeOf(@Nullable ValueType<?> parent, String part) {
