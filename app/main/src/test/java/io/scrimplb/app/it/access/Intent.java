@@ -102,6 +102,9 @@ final class Intent {
     /** The duties that have not held at some time since the last calm. That change may still be on its way. */
     private final Set<Duty> released = new HashSet<>();
 
+    /** The routes that have been added since the last calm. */
+    private final Set<Route> newRoutes = new HashSet<>();
+
     private final Set<Trace> traces = new HashSet<>();
 
     /** Whether a disk or an edit has been lost, after which any route may be closed until the operator recovers. */
@@ -141,7 +144,9 @@ final class Intent {
     synchronized void define(Definition next) {
         Route route = next.route();
         urls.addAll(route.urls());
-        definitions.put(route, next);
+        if (definitions.put(route, next) == null) {
+            newRoutes.add(route);
+        }
         defects.remove(route);
         open(lock -> lock.route().equals(route)
                 && isFrom(lock, next.source())
@@ -362,8 +367,12 @@ final class Intent {
                 .filter(lock -> lock.key().equals(duty.key()) && covers(lock, duty.url(), received));
     }
 
+    /** A new open route to a server is no leak. It has the locks of other routes only once it was served with them. */
     private boolean holds(Duty duty) {
-        return locksBehind(duty, forwarded(duty.url())).findAny().isPresent();
+        Optional<Route> added = entranceOf(duty.url()).filter(newRoutes::contains);
+        return locksBehind(duty, forwarded(duty.url()))
+                .map(Lock::route)
+                .anyMatch(route -> added.isEmpty() || route.equals(added.get()) || route.equals(Route.EVERYWHERE));
     }
 
     private void releaseDuties() {
@@ -410,6 +419,7 @@ final class Intent {
     /** Records that all changes have reached all load balancers. */
     synchronized void calmed(List<String> balancers) {
         released.clear();
+        newRoutes.clear();
         balancers.forEach(from -> balancers.forEach(to -> dutiesOf(to).addAll(List.copyOf(dutiesOf(from)))));
     }
 
