@@ -5,8 +5,8 @@ package io.scrimplb.membership;
  *
  * @param number an identifier that is echoed in the response
  * @param subject the application's name. For the questions about closed routes, it is a host, a pattern or a URL
- * @param definition the member's definition, which the cluster does not interpret. It is empty except for
- *     {@link Question#ADDING} and {@link Question#SERVING}
+ * @param definition the member's definition, which the cluster does not interpret. It is empty if the question is
+ *     about a name or about closed routes
  */
 public record Inquiry(long number, Question question, String subject, String definition) {
     /** What the member wants to know. */
@@ -22,7 +22,14 @@ public record Inquiry(long number, Question question, String subject, String def
         /** Asks what reopening the closed routes of the subject would do. */
         CLOSED,
         /** Reopens the closed routes of the subject. */
-        REOPENING
+        REOPENING,
+        /**
+         * Asks whether the definition's file or document can be saved without ending a guard in passing. An answer that
+         * is not a refusal has a note if saving the present content again would do that.
+         */
+        REWRITING,
+        /** Ends the guards that a refused definition has created. The subject is the token from {@link #ADDING}. */
+        UNDOING
     }
 
     public Inquiry {

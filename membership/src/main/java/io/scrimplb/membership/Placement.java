@@ -6,8 +6,8 @@ import java.util.List;
  * A load balancer's answer to {@link Membership#inquire}.
  *
  * @param number the number of the inquiry
- * @param urls the URLs at which the application is served. For {@link Inquiry.Question#ADDING}, those that it would be the
- *     first to protect. For a pattern of closed routes, those that it skips
+ * @param urls the URLs at which the application is served. For {@link Inquiry.Question#ADDING}, a token for the routes that
+ *     it would be the first to protect, if any. For a pattern of closed routes, those that it skips
  * @param notes one-line notes for the user, including any reasons for a rejection
  * @param localHttps whether a local name, such as {@code nas.lan}, is served over HTTPS
  */

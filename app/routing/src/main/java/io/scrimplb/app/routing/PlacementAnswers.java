@@ -60,7 +60,9 @@ public final class PlacementAnswers implements MembershipEvents {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }
-        if (inquiry.question() != Inquiry.Question.ADDING && inquiry.question() != Inquiry.Question.SERVING) {
+        if (inquiry.question() != Inquiry.Question.ADDING
+                && inquiry.question() != Inquiry.Question.SERVING
+                && inquiry.question() != Inquiry.Question.REWRITING) {
             control.runAfterAnnouncements(registry -> release(registry, member, inquiry));
             return;
         }

@@ -74,8 +74,8 @@ final class RegistryTablesHistoryTest {
     /** Odd numbers close the contested path, and even numbers reopen it. */
     private static Guard guard(String name, int number) {
         var route = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, name + ".test", "/admin");
-        var protection =
-                new Guard.Protection(Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of());
+        var protection = new Guard.Protection(
+                Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of(), 0);
         boolean removed = name.equals("contested") && number % 2 == 0;
         return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number);
     }

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -218,6 +220,9 @@ class LostProtectionTest {
         Files.delete(file);
         assertThat(restart(variables)).isEqualTo(503);
 
+        Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
+        assertThat(restart(variables)).as("with an older file").isEqualTo(503);
+
         Files.writeString(file, "{}");
         assertThat(restart(variables)).isEqualTo(200);
     }
@@ -231,12 +236,99 @@ class LostProtectionTest {
         restart();
 
         try (var taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            assertThat(addProtected(taken.getLocalPort(), "old.test,new.test,*.new.test"))
+            String many =
+                    IntStream.range(0, 28).mapToObj(i -> ",n" + i + ".new.test").collect(Collectors.joining());
+            assertThat(addProtected(taken.getLocalPort(), "old.test,new.test,*.new.test" + many))
                     .isEqualTo(409);
         }
 
         String closed = await().until(() -> get("closed-routes"), routes -> routes.contains("old.test"));
         assertThat(closed).doesNotContain("new.test");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEditOfARestoredDefinitionNeedsProtection(boolean document) throws Exception {
+        if (document) {
+            defineInDocument();
+        }
+        String archive = directory.resolve("backup.zip").toString();
+        assertThat(edit("site", "{'allow': '127.0.0.1'}")).isEqualTo(200);
+        balancer.command("backup", archive);
+        assertThat(edit("site", ALLOW)).isEqualTo(200);
+        balancer.stop();
+        balancer.command("restore", archive);
+        assertThat(restart()).isEqualTo(503);
+
+        refuseForATakenPort("site");
+        refuseForATakenPort("site=" + balancer.originPort());
+        assertThat(status()).as("after refused edits").isEqualTo(503);
+        assertThat(edit("site", "{'compress': false}")).isEqualTo(409);
+        if (document) {
+            var reply = balancer.send(CommandedBalancer.ADMIN_TOKEN, "PUT", "config/static-backends/site", document());
+            assertThat(reply.body()).contains("scrimp reopen");
+        }
+        assertThat(status()).isEqualTo(503);
+
+        assertThat(edit("site", ALLOW)).isEqualTo(200);
+        assertThat(status()).isEqualTo(403);
+    }
+
+    @Test
+    void aChangeToItsNeighbourInTheFileDoesNotOpenARestoredDefinition() throws Exception {
+        balancer.command("remove", "site");
+        Path both = directory.resolve("apps.d/both.yaml");
+        String open = "- name: other\n  port: %1$d\n  domains: b.test\n- name: site\n  port: %1$d\n  domains: a.test\n"
+                .formatted(balancer.originPort());
+        Files.writeString(both, open + "  allow: 192.0.2.1\n");
+        assertThat(restart()).isEqualTo(403);
+        balancer.stop();
+        Files.setLastModifiedTime(Files.writeString(both, open), FileTime.fromMillis(1_000));
+        assertThat(restart()).isEqualTo(503);
+
+        assertThat(edit("other", "{'compress': false}")).isEqualTo(409);
+        assertThat(balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "local-applications/other", "")
+                        .body())
+                .contains("scrimp reopen");
+
+        assertThat(status()).isEqualTo(503);
+        assertThatTheHintOpens();
+        assertThat(edit("other", "{'compress': false}")).isEqualTo(200);
+    }
+
+    @Test
+    void aRefusedMoveToAFileLeavesNoClosedRoute() throws Exception {
+        defineInDocument();
+        restart();
+
+        refuseForATakenPort("site=" + balancer.originPort());
+
+        assertThat(restart()).isEqualTo(200);
+        assertThat(get("closed-routes")).doesNotContain("a.test");
+    }
+
+    private void defineInDocument() throws Exception {
+        balancer.command("remove", "site");
+        save("static-backends/site", document());
+    }
+
+    private String document() {
+        return "{\"domains\": \"a.test\", \"address\": \"127.0.0.1:" + balancer.originPort() + "\"}";
+    }
+
+    private void refuseForATakenPort(String application) throws Exception {
+        try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(edit(application, "{'allow': '192.0.2.1', 'listen-port': " + taken.getLocalPort() + "}"))
+                    .isEqualTo(409);
+        }
+    }
+
+    private int edit(String application, String settings) throws Exception {
+        String body = "{'application': '%s', 'settings': %s}"
+                .formatted(application, settings)
+                .replace('\'', '"');
+        return balancer.send(CommandedBalancer.ADMIN_TOKEN, "POST", "local-applications", body)
+                .status();
     }
 
     private int addProtected(int listenPort, String domains) throws Exception {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.application;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -15,13 +16,15 @@ import java.util.stream.Stream;
  *     milliseconds since 1970. Flags and environment variables have the time at which the process started
  * @param protectedBy the settings outside this source that have added access filters to the definition
  * @param consulted the settings outside this source that were present, whether or not they added anything
+ * @param configMillis the modification time of the configuration file that holds those settings, or 0 if there is none
  */
 public record Origin(
         Kind kind,
         String id,
         long timeMillis,
         @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
-        @JsonInclude(NON_EMPTY) List<OuterSetting> consulted) {
+        @JsonInclude(NON_EMPTY) List<OuterSetting> consulted,
+        @JsonInclude(NON_DEFAULT) long configMillis) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
 
     /** The kinds of sources, in order of precedence. */
@@ -49,7 +52,11 @@ public record Origin(
     }
 
     public Origin(Kind kind, String id, long timeMillis) {
-        this(kind, id, timeMillis, List.of(), List.of());
+        this(kind, id, timeMillis, List.of(), List.of(), 0);
+    }
+
+    public Origin withConfigMillis(long millis) {
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis);
     }
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */
@@ -62,6 +69,7 @@ public record Origin(
                         ? Stream.concat(protectedBy.stream(), Stream.of(setting))
                                 .toList()
                         : protectedBy,
-                Stream.concat(consulted.stream(), Stream.of(setting)).toList());
+                Stream.concat(consulted.stream(), Stream.of(setting)).toList(),
+                configMillis);
     }
 }

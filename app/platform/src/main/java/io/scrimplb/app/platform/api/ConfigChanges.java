@@ -67,6 +67,10 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
                 expected,
                 request.caller().name(),
                 request.parameter("comment").orElse(""));
+        Optional<String> refusal = edit.content().flatMap(text -> rules.refusal(key, text));
+        if (refusal.isPresent()) {
+            throw new StoreException(StoreException.Kind.INVALID, refusal.get());
+        }
         if (request.isDryRun()) {
             Configuration before = store.current();
             Configuration candidate = before.with(candidate(edit, before));

@@ -33,7 +33,9 @@ final class ConfigOrigins {
         }
         SettingsLayer inherited = setBy(file.file(), SettingsSchema.toLayer(application));
         return origin.withConsulted(
-                OuterSetting.CONFIGURATION_FILE, !inherited.accessHashes().isEmpty());
+                        OuterSetting.CONFIGURATION_FILE,
+                        !inherited.accessHashes().isEmpty())
+                .withConfigMillis(ofFile(Origin.Kind.FILE, file).timeMillis());
     }
 
     /** Returns the settings for all applications, with the source of each filter. */

@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.store;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Interprets and validates documents for the configuration store. Validation runs on the store's thread and must not
@@ -34,6 +35,11 @@ public interface ConfigurationRules {
      */
     default boolean awaitInForce() {
         return true;
+    }
+
+    /** Returns why an operator's edit must not be saved now although it may be valid, or empty. */
+    default Optional<String> refusal(DocumentKey key, String content) {
+        return Optional.empty();
     }
 
     /** Returns the JSON to save for an edited document, including any fields that the load balancer maintains. */

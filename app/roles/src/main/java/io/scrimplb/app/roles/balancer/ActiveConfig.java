@@ -264,12 +264,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return all;
     }
 
-    private static Application withFileConsulted(Application document, Application merged) {
+    private Application withFileConsulted(Application document, Application merged) {
         boolean inherits = !merged.options()
                 .settings()
                 .accessHash()
                 .equals(document.options().settings().accessHash());
-        return merged.withOrigin(merged.origin().withConsulted(OuterSetting.CONFIGURATION_FILE, inherits));
+        return merged.withOrigin(merged.origin()
+                .withConsulted(OuterSetting.CONFIGURATION_FILE, inherits)
+                .withConfigMillis(loaded.fileMillis()));
     }
 
     /** Returns whether the file or the shared documents define any static backends. */
@@ -393,6 +395,25 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .toList();
     }
 
+    /** Refuses an edit that would open a restored static backend in passing. */
+    @Override
+    public Optional<String> refusal(DocumentKey key, String content) {
+        return control.status().registry().outdated().stream()
+                .filter(outdated -> outdated.definition().application().name().equals(key.name()))
+                .flatMap(outdated -> readAlone(key, content).staticBackends().stream()
+                        .filter(outdated::isReplacedBy)
+                        .flatMap(edited -> outdated.refusalOf(edited).stream()))
+                .findFirst();
+    }
+
+    private SharedConfig readAlone(DocumentKey key, String content) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        synchronized (candidateLock) {
+            reader.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
+        }
+        return reader.result().config();
+    }
+
     /** Records in an override what it replaces; see {@link EverydayAccess#replacedHashes}. */
     @Override
     public String completed(DocumentKey key, String content) {
@@ -400,16 +421,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             return content;
         }
         var definition = control.status().registry().definitions().get(key.name());
-        var edited = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-        synchronized (candidateLock) {
-            edited.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
-        }
         Map<String, String> hashes = EverydayAccess.replacedHashes(
                 definition == null
                         ? SettingsLayer.NONE
                         : definition.application().options().settings(),
                 shared().application(key.name()).settings(),
-                edited.result().config().application(key.name()).settings());
+                readAlone(key, content).application(key.name()).settings());
         ObjectNode document = DocumentContent.read(content);
         document.remove(FilterSchema.REPLACED_HASHES.name());
         if (!hashes.isEmpty()) {

@@ -377,7 +377,10 @@ final class Admission {
                     definition.identity(),
                     definition.timeMillis(),
                     branch == null ? guarded.accessHashes() : List.of(),
-                    application.origin().protectedBy()));
+                    application.origin().protectedBy(),
+                    application.origin().protectedBy().isEmpty()
+                            ? 0
+                            : application.origin().configMillis()));
         }
         if (!override.accessHash().isEmpty()) {
             protections.add(new Guard.Protection(
@@ -388,7 +391,8 @@ final class Admission {
                     name,
                     settings.policy().shared().overrideMillis(name),
                     override.accessHashes(),
-                    List.of()));
+                    List.of(),
+                    0));
         }
         return protections;
     }

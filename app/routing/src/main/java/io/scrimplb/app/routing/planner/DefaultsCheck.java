@@ -46,6 +46,7 @@ public final class DefaultsCheck {
     private final List<String> localHashes;
     private final List<String> sharedHashes;
     private final Lineage lineage;
+    private final FilterSource document;
     private final List<FilterSource> sources;
 
     /** The filters that this load balancer has had, and that nobody has withdrawn. */
@@ -66,7 +67,7 @@ public final class DefaultsCheck {
         this.localHashes = defaults.fileAccessHashes();
         this.sharedHashes = shared.defaults().layer().accessHashes();
         this.lineage = shared.defaultsLineage();
-        var document = new FilterSource(
+        this.document = new FilterSource(
                 new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()),
                 shared.defaults().layer());
         this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document))
@@ -170,14 +171,23 @@ public final class DefaultsCheck {
         return other.places().stream()
                 .filter(place -> !isInForce(place))
                 .filter(place -> place.isShared()
-                        ? place.lost() && place.origin().timeMillis() > lineage.stampMillis()
-                        : localHashes.isEmpty())
+                        ? place.lost()
+                                && !isSettledByDocument(place)
+                                && !other.isOverruledAfter(place.origin().timeMillis(), all(), own.id())
+                        : localHashes.isEmpty()
+                                && FileDefaults.binding(all(), own.id()).contains(other))
                 .toList();
     }
 
+    /** A later revision is not enough, because it may have been written without knowledge of the filters. */
+    private boolean isSettledByDocument(Place ofPeer) {
+        return withdraws(document.origin(), ofPeer.origin())
+                || (lineage.stampMillis() > ofPeer.origin().timeMillis()
+                        && Guards.refuseByDefault(document.settings().filters()));
+    }
+
     private List<Place> missing() {
-        Stream<Place> ofOthers =
-                FileDefaults.binding(all(), own.id()).stream().flatMap(other -> missingOf(other).stream());
+        Stream<Place> ofOthers = others.stream().flatMap(other -> missingOf(other).stream());
         return Stream.concat(lost.stream(), ofOthers).toList();
     }
 
@@ -191,7 +201,7 @@ public final class DefaultsCheck {
         if (!lost.isEmpty()) {
             return Optional.of(lossOf(lost));
         }
-        for (FileDefaults other : FileDefaults.binding(all(), own.id())) {
+        for (FileDefaults other : others) {
             List<Place> places = missingOf(other);
             if (!places.isEmpty()) {
                 return Optional.of(

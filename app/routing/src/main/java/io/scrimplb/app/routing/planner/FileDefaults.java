@@ -76,10 +76,15 @@ public record FileDefaults(
     public static List<FileDefaults> binding(Collection<FileDefaults> all, String ownId) {
         return all.stream()
                 .filter(entry -> !entry.id().equals(ownId))
-                .filter(entry -> all.stream()
-                        .noneMatch(later -> later.stampMillis() > entry.stampMillis()
-                                && (later.id().equals(ownId) || later.machine().equals(entry.machine()))))
+                .filter(entry -> !entry.isOverruledAfter(entry.stampMillis(), all, ownId))
                 .toList();
+    }
+
+    /** Returns whether a change as described in {@link #binding} was made after the given time. */
+    boolean isOverruledAfter(long millis, Collection<FileDefaults> all, String ownId) {
+        return all.stream()
+                .anyMatch(later -> later.stampMillis() > Math.max(stampMillis, Math.min(millis, updatedMillis))
+                        && (later.id().equals(ownId) || later.machine().equals(machine)));
     }
 
     public FileDefaults withMachine(String name) {

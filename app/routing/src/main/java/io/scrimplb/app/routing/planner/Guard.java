@@ -60,6 +60,7 @@ public record Guard(
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
      * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
      * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
+     * @param configMillis the modification time of the file that holds the settings in {@code protectedBy}, or 0
      */
     public record Protection(
             Layer layer,
@@ -69,7 +70,8 @@ public record Guard(
             String source,
             long timeMillis,
             @JsonInclude(NON_EMPTY) List<String> filters,
-            @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy) {
+            @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
+            @JsonInclude(NON_DEFAULT) long configMillis) {
         /** Maximum number of hashes in {@link #filters}, because each guard stores them for each of its sources. */
         static final int MAX_FILTERS = 8;
 
@@ -85,7 +87,8 @@ public record Guard(
         }
 
         Protection withTime(long millis) {
-            return new Protection(layer, hash, summary, closesContainer, source, millis, filters, protectedBy);
+            return new Protection(
+                    layer, hash, summary, closesContainer, source, millis, filters, protectedBy, configMillis);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.settings.Lineage;
@@ -28,6 +29,7 @@ final class Guards {
 
     private static final Comparator<Protection> ORDER = Comparator.comparing(Protection::layer)
             .thenComparingLong(Protection::timeMillis)
+            .thenComparingLong(Protection::configMillis)
             .thenComparing(Protection::source)
             .reversed();
 
@@ -170,7 +172,10 @@ final class Guards {
         SettingsLayer own = application.options().settings();
         // The settings for containers only keep those private that do not protect themselves.
         boolean closesContainer = application.isContainer() && refuseByDefault(own.filters());
-        if (!closesContainer && !application.origin().consulted().containsAll(recorded.protectedBy())) {
+        Origin origin = application.origin();
+        boolean lacksSetting =
+                !origin.consulted().containsAll(recorded.protectedBy()) || hasOlderConfig(origin, recorded);
+        if ((!closesContainer && lacksSetting) || inheritsOlderFilters(origin, recorded)) {
             return false;
         }
         if (definition.timeMillis() != recorded.timeMillis()) {
@@ -181,6 +186,15 @@ final class Guards {
         boolean hasLostFilters = application.isContainer()
                 && (own.accessHashes().isEmpty() || (recorded.closesContainer() && !closesContainer));
         return entry.application.equals(candidate.name()) && !hasLostFilters;
+    }
+
+    private static boolean hasOlderConfig(Origin origin, Protection recorded) {
+        return origin.configMillis() != 0 && origin.configMillis() < recorded.configMillis();
+    }
+
+    /** The filters of a restored configuration file do not become new when a container is re-created. */
+    private static boolean inheritsOlderFilters(Origin origin, Protection recorded) {
+        return hasOlderConfig(origin, recorded) && !origin.protectedBy().isEmpty();
     }
 
     /**
@@ -209,6 +223,25 @@ final class Guards {
         return Optional.empty();
     }
 
+    /** Returns the guards that hold a candidate back, but could take a later time for the operator's consent. */
+    List<OutdatedDefinition> outdated(Candidate candidate) {
+        List<OutdatedDefinition> found = new ArrayList<>();
+        for (Route route : candidate.routes()) {
+            for (Entry entry : affectedBy(route)) {
+                entry.protections.stream()
+                        .filter(required -> !satisfies(candidate, entry, required))
+                        .filter(required -> required.source()
+                                        .equals(candidate.definition().identity())
+                                || (required.timeMillis()
+                                                >= candidate.definition().timeMillis()
+                                        && restrictsEveryRequest(candidate)))
+                        .forEach(required -> found.add(new OutdatedDefinition(
+                                candidate.definition(), policy.claims().tls().url(route), required)));
+            }
+        }
+        return found;
+    }
+
     private boolean satisfies(Candidate candidate, Entry entry, Protection required) {
         return candidate.protections().stream()
                         .anyMatch(offered ->
@@ -231,7 +264,9 @@ final class Guards {
         }
         // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
         // password of its override, only because it has always had an allow list.
-        boolean isNew = !(sameSource && required.includes(offered))
+        boolean isOutdated = required.includes(offered)
+                || inheritsOlderFilters(candidate.application().origin(), required);
+        boolean isNew = !(sameSource && isOutdated)
                 && entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
         return later
                 && ((sameSource && supersedes(candidate, entry, required))

@@ -17,6 +17,8 @@ import io.scrimplb.proxy.spec.AdminState;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -30,6 +32,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
@@ -71,16 +74,74 @@ public record InquiryAnswer(Plan plan, Source requester) {
         return obstacles.stream().map(Problem::details).toList();
     }
 
-    /** Returns the URLs of the routes that have no guard yet, and would get one if the application were added. */
-    public List<String> newlyGuarded(String name, Plan trial, Collection<Guard> storedGuards) {
+    /** Answers {@link Inquiry.Question#REWRITING}. */
+    public Placement rewriting(long number, Application edited) {
+        List<OutdatedDefinition> replaced = plan.outdated().stream()
+                .filter(outdated -> outdated.definition().source().handle().equals(requester.handle())
+                        && outdated.isReplacedBy(edited))
+                .toList();
+        Optional<String> refusal = replaced.stream()
+                .flatMap(outdated -> outdated.refusalOf(edited).stream())
+                .findFirst();
+        Optional<String> note = refusal.or(() -> replaced.stream().findFirst().map(OutdatedDefinition::advice));
+        return new Placement(
+                number,
+                refusal.isPresent() ? Placement.State.REFUSED : Placement.State.FREE,
+                List.of(),
+                lines(note.orElse("")));
+    }
+
+    /**
+     * Returns a token for the routes that have no guard yet, and would get one if the application were added. It has one bit
+     * for each route of the definition, so it is short and does not depend on a load balancer's default port.
+     */
+    public Optional<String> newlyGuarded(String name, Plan trial, Collection<Guard> storedGuards) {
         var guards = new Guards(storedGuards, plan.settings().policy());
+        List<Route> routes = protectedRoutes(name, trial);
+        var bits = new BitSet();
+        for (int i = 0; i < routes.size(); i++) {
+            bits.set(i, !guards.concerns(routes.get(i)));
+        }
+        return bits.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Base64.getEncoder().encodeToString(bits.toByteArray()));
+    }
+
+    private List<Route> protectedRoutes(String name, Plan trial) {
         return own(trial.admission().accepted(), name)
                 .filter(Candidate::isProtected)
                 .flatMap(candidate -> candidate.routes().stream())
-                .filter(route -> !guards.concerns(route))
-                .map(plan.settings().policy().claims().tls()::url)
-                .limit(WireLimits.REPORT_LINES)
                 .toList();
+    }
+
+    /**
+     * Ends the guards that a refused change has created.
+     *
+     * @param token from {@link #newlyGuarded}, for the same definition
+     * @param backend as in {@link #reopening}
+     */
+    public GuardChange undoing(
+            String name, Plan trial, String token, boolean backend, Collection<Guard> storedGuards, Instant now) {
+        BitSet bits;
+        try {
+            bits = BitSet.valueOf(Base64.getDecoder().decode(token));
+        } catch (IllegalArgumentException e) {
+            return new GuardChange(List.of(), List.of("the inquiry is malformed"), true);
+        }
+        var guards = new Guards(storedGuards, plan.settings().policy());
+        List<Route> routes = protectedRoutes(name, trial);
+        List<Route> created = IntStream.range(0, routes.size())
+                .filter(bits::get)
+                .mapToObj(routes::get)
+                .filter(route -> plan.closedRoutes().containsKey(route)
+                        && guards.requirement(route).application().equals(name))
+                .toList();
+        if (backend && !created.stream().allMatch(route -> guards.isSetOnlyBy(route, requester))) {
+            return new GuardChange(List.of(), List.of("another source has protected the route"), true);
+        }
+        created.forEach(guards::reopen);
+        return new GuardChange(
+                guards.changes(now).stream().filter(Guard::removed).toList(), List.of(), false);
     }
 
     /** Rewords a conflict between two definitions, of which the new one is not saved anywhere yet. */

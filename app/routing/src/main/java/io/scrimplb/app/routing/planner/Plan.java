@@ -53,6 +53,7 @@ public final class Plan {
     private final List<ApplicationStatus> statuses;
     private final List<Problem> problems;
     private final SortedMap<Route, ClosedRoute> closedRoutes;
+    private final List<OutdatedDefinition> outdated;
 
     Plan(PlanSettings settings, Planner.Decisions decisions, List<Guard> guardChanges, Instant now) {
         this.settings = settings;
@@ -89,6 +90,7 @@ public final class Plan {
         statuses = describeApplications();
         problems = findings.all();
         closedRoutes = routes.reopenable(admission.accepted());
+        outdated = routes.outdated(admission.accepted());
     }
 
     /** Returns whether an application answers 503 because it lacks access filters that all applications should have. */
@@ -120,6 +122,10 @@ public final class Plan {
     /** Returns the routes that answer 503 because of a guard. */
     public SortedMap<Route, ClosedRoute> closedRoutes() {
         return Collections.unmodifiableSortedMap(closedRoutes);
+    }
+
+    public List<OutdatedDefinition> outdated() {
+        return outdated;
     }
 
     /** Returns one line for each problem that concerns the source with the given handle. */

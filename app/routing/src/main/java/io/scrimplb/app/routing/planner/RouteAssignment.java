@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
@@ -351,6 +352,16 @@ final class RouteAssignment {
         }
         hosts.add(Claims.ANY_DOMAIN);
         return hosts;
+    }
+
+    /** Returns the files and documents among the candidates that are older than their guards. */
+    List<OutdatedDefinition> outdated(List<Candidate> candidates) {
+        Set<Origin.Kind> editable = Set.of(Origin.Kind.FILE, Origin.Kind.DOCUMENT);
+        return candidates.stream()
+                .filter(candidate ->
+                        editable.contains(candidate.application().origin().kind()))
+                .flatMap(candidate -> guards.outdated(candidate).stream())
+                .toList();
     }
 
     /**

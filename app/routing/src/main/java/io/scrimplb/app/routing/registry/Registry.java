@@ -268,7 +268,8 @@ public final class Registry {
                 leased,
                 problems,
                 List.copyOf(current.closedRoutes().values()),
-                current.definitionsInForce());
+                current.definitionsInForce(),
+                current.outdated());
     }
 
     /** Returns the problems to report to each member that has announced, by member ID. */
@@ -590,16 +591,15 @@ public final class Registry {
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         return answerTo(member).map(toMember -> {
-            Announcement read = AnnouncementCodec.decode(
-                    new MemberDocument(0, inquiry.definition()),
-                    toMember.requester().claims());
+            Announcement read = decode(inquiry, toMember);
             if (read.applications().isEmpty() || !read.refusals().isEmpty()) {
                 return new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), read.refusals());
             }
             Application wanted = read.applications().get(0);
-            boolean isDocument =
-                    member.role() == Role.LOAD_BALANCER && wanted.origin().kind() == Origin.Kind.DOCUMENT;
-            InquiryAnswer answer = isDocument ? new InquiryAnswer(plan(), staticSource(wanted)) : toMember;
+            InquiryAnswer answer = answerAbout(wanted, member, toMember);
+            if (inquiry.question() == Inquiry.Question.REWRITING) {
+                return answer.rewriting(inquiry.number(), wanted);
+            }
             if (inquiry.question() == Inquiry.Question.SERVING) {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
@@ -608,9 +608,22 @@ public final class Registry {
             return new Placement(
                     inquiry.number(),
                     obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
-                    answer.newlyGuarded(wanted.name(), trial, guards.values()),
+                    answer.newlyGuarded(wanted.name(), trial, guards.values()).stream()
+                            .toList(),
                     obstacles);
         });
+    }
+
+    private static Announcement decode(Inquiry inquiry, InquiryAnswer toMember) {
+        return AnnouncementCodec.decode(
+                new MemberDocument(0, inquiry.definition()),
+                toMember.requester().claims());
+    }
+
+    private InquiryAnswer answerAbout(Application wanted, Member member, InquiryAnswer toMember) {
+        boolean isDocument =
+                member.role() == Role.LOAD_BALANCER && wanted.origin().kind() == Origin.Kind.DOCUMENT;
+        return isDocument ? new InquiryAnswer(plan(), staticSource(wanted)) : toMember;
     }
 
     /** Plans as if the asker had saved an application now. Its endpoint is left out, because it may not exist yet. */
@@ -623,8 +636,13 @@ public final class Registry {
                 ? wanted.origin()
                 : replaced.get(0).application().origin();
         Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
-                .withOrigin(
-                        new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE, List.of(), origin.consulted()));
+                .withOrigin(new Origin(
+                        wanted.origin().kind(),
+                        origin.id(),
+                        Long.MAX_VALUE,
+                        List.of(),
+                        origin.consulted(),
+                        origin.configMillis()));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);
@@ -632,11 +650,28 @@ public final class Registry {
 
     /** Answers a member's {@code scrimp remove} or {@code scrimp reopen}, or returns empty if it has not announced yet. */
     public Optional<InquiryAnswer.GuardChange> guardChange(Member member, Inquiry inquiry) {
-        return answerTo(member)
-                .map(answer -> inquiry.question() == Inquiry.Question.REMOVING
-                        ? answer.removal(inquiry.subject(), guards.values(), clock.instant())
-                        : answer.reopening(
-                                inquiry.subject(), member.role() == Role.BACKEND, guards.values(), clock.instant()));
+        return answerTo(member).map(answer -> switch (inquiry.question()) {
+            case REMOVING -> answer.removal(inquiry.subject(), guards.values(), clock.instant());
+            case UNDOING -> undoing(member, inquiry, answer);
+            default ->
+                answer.reopening(inquiry.subject(), member.role() == Role.BACKEND, guards.values(), clock.instant());
+        });
+    }
+
+    private InquiryAnswer.GuardChange undoing(Member member, Inquiry inquiry, InquiryAnswer toMember) {
+        Announcement read = decode(inquiry, toMember);
+        if (read.applications().isEmpty()) {
+            return new InquiryAnswer.GuardChange(List.of(), read.refusals(), true);
+        }
+        Application refused = read.applications().get(0);
+        InquiryAnswer answer = answerAbout(refused, member, toMember);
+        return answer.undoing(
+                refused.name(),
+                planWith(refused, answer),
+                inquiry.subject(),
+                member.role() == Role.BACKEND,
+                guards.values(),
+                clock.instant());
     }
 
     private Optional<InquiryAnswer> answerTo(Member member) {

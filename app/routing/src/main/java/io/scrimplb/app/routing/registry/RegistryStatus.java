@@ -7,6 +7,7 @@ import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.OutdatedDefinition;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  * @param problems the problems, sorted by subject
  * @param closedRoutes the routes that answer 503 because their protection is gone
  * @param definitions the definition that supplies each application's settings, keyed by application name
+ * @param outdated the files and documents that are older than their guards
  */
 public record RegistryStatus(
         List<MemberStatus> members,
@@ -30,9 +32,10 @@ public record RegistryStatus(
         List<LeaseStatus> leases,
         List<Problem> problems,
         List<ClosedRoute> closedRoutes,
-        Map<String, Definition> definitions) {
+        Map<String, Definition> definitions,
+        List<OutdatedDefinition> outdated) {
     public static final RegistryStatus EMPTY =
-            new RegistryStatus(List.of(), List.of(), List.of(), List.of(), List.of(), Map.of());
+            new RegistryStatus(List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of());
 
     public RegistryStatus {
         members = List.copyOf(members);

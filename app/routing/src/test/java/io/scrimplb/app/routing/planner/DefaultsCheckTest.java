@@ -113,6 +113,21 @@ class DefaultsCheckTest {
     }
 
     @Test
+    void anEditThatMissedTheFiltersAlsoClosesTheLoadBalancerWhereItWasMade() {
+        servesWithDocument(ALLOW, 2);
+        servesWithDocument(OPEN, 3);
+        continueOnASecondLoadBalancer();
+
+        assertThat(serves()).isFalse();
+        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), 1);
+        assertThat(serves()).as("although it was reopened earlier").isFalse();
+        assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
+        assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
+        own = check().reopening(NOW).orElseThrow().entry();
+        assertThat(serves()).isTrue();
+    }
+
+    @Test
     void aFileThatAPeerHasLostStillBindsALoadBalancerWithoutFilters() {
         servesWithFile("a", ALLOW, 1);
         servesWithFile("b", OPEN, 2);

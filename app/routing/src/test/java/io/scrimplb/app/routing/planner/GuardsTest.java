@@ -9,9 +9,11 @@ import static io.scrimplb.app.routing.registry.Definitions.stopped;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -21,6 +23,7 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.testing.Part;
@@ -218,6 +221,43 @@ class GuardsTest {
         assertThat(followHint()).startsWith("admin");
         assertThat(run("one", container("admin", URL, partial.replace("0.", "1."), 1)))
                 .startsWith("admin");
+    }
+
+    @Test
+    void anOlderConfigurationFileWithdrawsNothingFromAContainer() {
+        assertThat(run("one", behindEntryPoint(ALLOW, 1, 20))).isEqualTo("admin protected");
+
+        assertThat(run("one", behindEntryPoint(OPEN, 2, 10))).isEqualTo("503");
+        assertThat(run("one", behindEntryPoint(OTHER_ALLOW, 3, 10))).isEqualTo("503");
+        assertThat(run("one", behindEntryPoint(OPEN, 4, 30))).isEqualTo("admin open");
+    }
+
+    @Test
+    void undoingAChangeOnPort80KeepsTheGuardOfTheDefaultPort() {
+        run("one", ADMIN);
+        Application moved = file("admin", URL, ALLOW, 20).withListenPort(80);
+        String text = AnnouncementCodec.encode(new Announcement(0, null, List.of(moved)))
+                .text();
+        String token = cluster.registry
+                .placement(cluster.member("one"), new Inquiry(1, Inquiry.Question.ADDING, "admin", text), port -> true)
+                .orElseThrow()
+                .urls()
+                .get(0);
+        run("one", moved);
+        assertThat(run("one")).isEqualTo("503");
+
+        var undone = cluster.registry
+                .guardChange(cluster.member("one"), new Inquiry(2, Inquiry.Question.UNDOING, token, text))
+                .orElseThrow();
+
+        assertThat(undone.guards()).extracting(guard -> guard.route().port()).containsExactly(80);
+    }
+
+    private static Application behindEntryPoint(String filters, int created, long configMillis) {
+        Application plain = container("admin", URL, filters, created);
+        return plain.withOrigin(plain.origin()
+                .withConsulted(Origin.OuterSetting.DOCKER_ENTRYPOINTS, !filters.equals(OPEN))
+                .withConfigMillis(configMillis));
     }
 
     @Test

@@ -410,9 +410,12 @@ public final class ApplicationChanges implements MembershipEvents {
 
     private Placement saveAndAwait(Change change, List<String> notes) throws RefusedException {
         boolean changes = !change.after().text().equals(change.before().text());
-        List<String> newlyGuarded = new ArrayList<>();
+        boolean wasOutdated = changes
+                && !change.before().text().isEmpty()
+                && checkRewriting(change.after().applications()).isPresent();
+        List<NewGuards> newlyGuarded = new ArrayList<>();
         for (Application application : change.changed()) {
-            newlyGuarded.addAll(ask(Inquiry.Question.ADDING, application).urls());
+            newlyGuarded.addAll(newGuards(application));
         }
         if (changes) {
             save(change.after(), change.name());
@@ -437,6 +440,9 @@ public final class ApplicationChanges implements MembershipEvents {
                     named.name(),
                     Stream.concat(notes.stream(), ofDeploy.stream()).toList());
         } catch (RefusedException e) {
+            if (wasOutdated) {
+                throw notUndone(e);
+            }
             if (changes) {
                 save(change.before(), change.name());
                 reopenAfterRefusal(newlyGuarded, e);
@@ -446,15 +452,46 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Ends the guards that a change has set before it was refused and undone.
+     * Refuses to save a file or document if its new time alone would end a guard.
      *
-     * @param urls the routes that had no guard before the change
+     * @param content all applications that it will define, whether or not they change
+     * @return advice for the user if the present content is held back by a guard, and so must not be written back
+     */
+    Optional<String> checkRewriting(List<Application> content) throws RefusedException {
+        Optional<String> advice = Optional.empty();
+        for (Application application : content) {
+            List<String> notes = ask(Inquiry.Question.REWRITING, application).notes();
+            if (!notes.isEmpty()) {
+                advice = Optional.of(String.join(" ", notes));
+            }
+        }
+        return advice;
+    }
+
+    static RefusedException notUndone(RefusedException refusal) {
+        return new RefusedException(
+                refusal.getMessage() + " (the change stays saved, because undoing it would remove the protection)");
+    }
+
+    /** The guards that a definition is about to create; see {@link Inquiry.Question#UNDOING}. */
+    record NewGuards(Application definition, String token) {}
+
+    /** Call this before the definition is saved. */
+    List<NewGuards> newGuards(Application definition) throws RefusedException {
+        return ask(Inquiry.Question.ADDING, definition).urls().stream()
+                .map(token -> new NewGuards(definition, token))
+                .toList();
+    }
+
+    /**
+     * Ends the guards that a change has created before it was refused and undone.
+     *
      * @throws RefusedException if a route stays closed; the message begins with that of {@code refusal}
      */
-    synchronized void reopenAfterRefusal(List<String> urls, RefusedException refusal) throws RefusedException {
+    synchronized void reopenAfterRefusal(List<NewGuards> created, RefusedException refusal) throws RefusedException {
         try {
-            for (String url : urls) {
-                var unused = askAll(Inquiry.Question.REOPENING, url);
+            for (NewGuards guards : created) {
+                var unused = askEach(Inquiry.Question.UNDOING, guards.token(), encode(guards.definition()));
             }
         } catch (RefusedException e) {
             throw new RefusedException(
@@ -521,12 +558,12 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
-        return ask(new Inquiry(
-                ++lastNumber,
-                question,
-                definition.name(),
-                AnnouncementCodec.encode(new Announcement(0, null, List.of(inquired(definition))))
-                        .text()));
+        return ask(new Inquiry(++lastNumber, question, definition.name(), encode(definition)));
+    }
+
+    private String encode(Application definition) {
+        return AnnouncementCodec.encode(new Announcement(0, null, List.of(inquired(definition))))
+                .text();
     }
 
     private Application inquired(Application definition) {
@@ -613,7 +650,9 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         ApplicationFile before = valid(home.get(), name);
         try {
-            save(before.without(name), name);
+            ApplicationFile after = before.without(name);
+            var unused = checkRewriting(after.applications());
+            save(after, name);
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
@@ -655,7 +694,7 @@ public final class ApplicationChanges implements MembershipEvents {
      * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
      */
     private Optional<String> describeSkipped(String pattern) throws RefusedException {
-        List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern).stream()
+        List<List<String>> lists = askEach(Inquiry.Question.CLOSED, pattern, "").stream()
                 .map(Placement::urls)
                 .distinct()
                 .toList();
@@ -678,12 +717,13 @@ public final class ApplicationChanges implements MembershipEvents {
      */
     private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
         return Collections.max(
-                askEach(question, subject),
+                askEach(question, subject, ""),
                 Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
                         .thenComparing(answer -> answer.notes().size()));
     }
 
-    private List<Placement> askEach(Inquiry.Question question, String subject) throws RefusedException {
+    private List<Placement> askEach(Inquiry.Question question, String subject, String definition)
+            throws RefusedException {
         TimeLimit limit = new TimeLimit(PATIENCE);
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -695,7 +735,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
                 if (!received.containsKey(number)) {
                     awaited.add(number);
-                    var inquiry = new Inquiry(number, question, subject, "");
+                    var inquiry = new Inquiry(number, question, subject, definition);
                     cluster.get().ifPresent(joined -> joined.inquire(balancer.id(), inquiry));
                 }
             }

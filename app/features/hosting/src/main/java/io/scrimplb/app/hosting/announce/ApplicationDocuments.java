@@ -2,8 +2,10 @@ package io.scrimplb.app.hosting.announce;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.Change;
+import io.scrimplb.app.hosting.announce.ApplicationChanges.NewGuards;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -48,14 +50,16 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
 
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
-        List<String> newlyGuarded = changes.ask(
-                        Inquiry.Question.ADDING, parse(before.key(), content).get(0))
-                .urls();
+        Application edited = parse(before.key(), content).get(0);
+        boolean wasOutdated = changes.checkRewriting(List.of(edited)).isPresent();
+        List<NewGuards> newlyGuarded = changes.newGuards(edited);
         String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
-            return changes.ask(
-                    Inquiry.Question.SERVING, parse(before.key(), content).get(0));
+            return changes.ask(Inquiry.Question.SERVING, edited);
         } catch (RefusedException e) {
+            if (wasOutdated) {
+                throw ApplicationChanges.notUndone(e);
+            }
             save(before.key(), Optional.of(before.content()), saved, author);
             changes.reopenAfterRefusal(newlyGuarded, e);
             throw e;
@@ -104,6 +108,16 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
 
     /** Replaces a document by the file from {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement move(Stored before, Change move, String author) throws RefusedException {
+        // Until the document is deleted, the file would only compete with it.
+        Application asDocument = move.after()
+                .applications()
+                .get(0)
+                .withOrigin(new Origin(Origin.Kind.DOCUMENT, KIND + "/" + move.name(), 0));
+        Optional<String> outdated = changes.checkRewriting(List.of(asDocument));
+        if (outdated.isPresent()) {
+            throw new RefusedException(outdated.get());
+        }
+        List<NewGuards> newlyGuarded = changes.newGuards(asDocument);
         // The file comes first, so that a crash cannot lose the application.
         changes.save(move.after(), move.name());
         try {
@@ -111,6 +125,7 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
         } catch (RefusedException e) {
             if (find(move.name()).isPresent()) {
                 changes.save(move.before(), move.name());
+                changes.reopenAfterRefusal(newlyGuarded, e);
             }
             throw e;
         }
@@ -121,6 +136,7 @@ public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, 
             if (changes.file(move.name()).isPresent()) {
                 changes.save(move.before(), move.name());
             }
+            changes.reopenAfterRefusal(newlyGuarded, e);
             throw new RefusedException(
                     "it could not become an application of this machine. If you are also removing its protection,"
                             + " change the target first. The reason: " + e.getMessage());

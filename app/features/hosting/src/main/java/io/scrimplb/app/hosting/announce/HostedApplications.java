@@ -72,7 +72,9 @@ public final class HostedApplications {
         this.files = files;
         this.audience = audience;
 
-        Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config);
+        Optional<DockerConfig> docker = loaded.onlyOrchestrator()
+                ? Optional.empty()
+                : DockerConfig.of(config).map(settings -> settings.withFileMillis(loaded.fileMillis()));
         if (files.isPresent()) {
             docker = docker.map(settings ->
                     ContainerOrigins.rememberPublicLabel(settings, files.get().path("")));

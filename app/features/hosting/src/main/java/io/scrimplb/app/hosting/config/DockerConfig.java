@@ -23,6 +23,7 @@ import java.util.Set;
  * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}
  * @param constraint the label that marks the public containers, if not all are public
  * @param formerPublicLabel the {@code NAME=VALUE} of a constraint that is no longer configured
+ * @param fileMillis the modification time of the configuration file, or 0 if there is none
  */
 public record DockerConfig(
         boolean enabled,
@@ -35,7 +36,8 @@ public record DockerConfig(
         boolean traefikWildcards,
         Map<String, List<SettingsLayer.Filter>> middlewares,
         Optional<Constraint> constraint,
-        Optional<String> formerPublicLabel) {
+        Optional<String> formerPublicLabel,
+        long fileMillis) {
     /** A container gets {@code filters} unless it has {@code label} with exactly this value. */
     public record Constraint(String label, String value, List<SettingsLayer.Filter> filters) {}
 
@@ -66,6 +68,14 @@ public record DockerConfig(
     }
 
     public DockerConfig withFormerPublicLabel(String label) {
+        return with(Optional.of(label), fileMillis);
+    }
+
+    public DockerConfig withFileMillis(long millis) {
+        return with(formerPublicLabel, millis);
+    }
+
+    private DockerConfig with(Optional<String> label, long millis) {
         return new DockerConfig(
                 enabled,
                 socket,
@@ -77,7 +87,8 @@ public record DockerConfig(
                 traefikWildcards,
                 middlewares,
                 constraint,
-                Optional.of(label));
+                label,
+                millis);
     }
 
     public boolean readsTraefik() {

@@ -177,7 +177,8 @@ public final class DockerSchema implements ConfigSection {
                 docker.need(TRAEFIK_WILDCARDS),
                 filtersByName(docker.need(MIDDLEWARES)),
                 docker.find(CONSTRAINT).map(DockerSchema::constraint),
-                Optional.empty());
+                Optional.empty(),
+                0);
     }
 
     private static DockerConfig.Constraint constraint(Values values) {

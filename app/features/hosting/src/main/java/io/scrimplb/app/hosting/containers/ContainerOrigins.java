@@ -57,7 +57,9 @@ public final class ContainerOrigins {
                     labels.routers().stream()
                             .anyMatch(router -> router.middlewares().hasPrivateEntryPoint()));
         }
-        return origin;
+        boolean dependsOnFile =
+                config.constraint().isPresent() || !config.entrypoints().isEmpty();
+        return dependsOnFile ? origin.withConfigMillis(config.fileMillis()) : origin;
     }
 
     private static Optional<String> publicLabel(DockerConfig config) {

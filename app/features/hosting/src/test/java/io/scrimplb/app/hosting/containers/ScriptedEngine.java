@@ -98,7 +98,8 @@ public final class ScriptedEngine implements AutoCloseable {
                 true,
                 Map.of(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                0);
     }
 
     /** Creates a watcher of this engine. Its clock stands still, and its timeouts never expire. */

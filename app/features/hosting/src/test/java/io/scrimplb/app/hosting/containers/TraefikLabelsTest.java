@@ -55,7 +55,8 @@ final class TraefikLabelsTest {
                         true,
                         Map.of(),
                         Optional.empty(),
-                        Optional.empty()),
+                        Optional.empty(),
+                        0),
                 confirmation);
     }
 

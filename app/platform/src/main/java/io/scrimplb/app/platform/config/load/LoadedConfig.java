@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.load;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigException;
@@ -84,6 +85,15 @@ public record LoadedConfig(
                         .forEach(value -> own.add(new EffectiveValue(path, value.text(), value.origin())));
             }
         }
+    }
+
+    /** Returns the modification time that the file had when it was read, in milliseconds since 1970, or 0 without a file. */
+    public long fileMillis() {
+        return config.loadBalancer().defaults().localSources().stream()
+                .filter(local -> local.origin().kind() == Origin.Kind.FILE)
+                .mapToLong(local -> local.origin().timeMillis())
+                .findFirst()
+                .orElse(0);
     }
 
     /** Returns whether a top-level key is set by the file, the environment or a flag. */
