@@ -5,6 +5,7 @@ import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -128,6 +129,20 @@ public final class EndpointState {
      */
     public @Nullable ExpectedUse expectedUse() {
         return expectedUse;
+    }
+
+    /** Returns the present estimate, or empty if none is kept or the last report has expired. */
+    public Optional<ResourceUse> resourceUse(long nowNanos) {
+        EndpointLoad reported = load;
+        ExpectedUse expected = expectedUse;
+        if (reported == null || expected == null || !reported.isCurrent(nowNanos)) {
+            return Optional.empty();
+        }
+        return Optional.of(new ResourceUse(
+                expected.cpu(reported.cpu(), reported.cores()),
+                reported.cores(),
+                expected.memory(reported.memory(), reported.memoryBytes()),
+                reported.memoryBytes()));
     }
 
     /**

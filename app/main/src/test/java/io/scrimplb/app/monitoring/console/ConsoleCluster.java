@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.openqa.selenium.Keys;
 
 /** A load balancer with backends and applications, all in this process. The admin address asks for a token. */
 final class ConsoleCluster implements AutoCloseable {
@@ -67,6 +68,14 @@ final class ConsoleCluster implements AutoCloseable {
 
     String url() {
         return admin.toString();
+    }
+
+    void logIn(Browser browser) {
+        browser.open(url());
+        browser.click("summary");
+        browser.type("[name=token]", TOKEN);
+        browser.keys(Keys.ENTER);
+        browser.awaitText("footer", "Logged in");
     }
 
     /** Returns the port on which applications are served. */

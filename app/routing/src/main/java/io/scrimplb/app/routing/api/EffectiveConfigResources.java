@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
@@ -166,16 +167,12 @@ public record EffectiveConfigResources(
         }
         SharedConfig decided = shared.get();
         var own = now.definitions().get(name);
-        List<EffectiveValue> values = new ArrayList<>(loaded.get()
-                .config()
-                .loadBalancer()
-                .defaults()
-                .with(decided)
-                .values(
-                        own == null ? Application.named(name) : own.application(),
-                        own == null
-                                ? ValueOrigin.DEFAULT
-                                : offeredBy(own.source().handle(), name, decided)));
+        Application defined = own == null ? Application.named(name) : own.application();
+        ValueOrigin origin =
+                own == null ? ValueOrigin.DEFAULT : offeredBy(own.source().handle(), name, decided);
+        List<EffectiveValue> values = new ArrayList<>(ApplicationSchema.optionValues(defined, origin));
+        values.addAll(
+                loaded.get().config().loadBalancer().defaults().with(decided).values(defined, origin));
         loaded.get().addInheritedTimeouts(values);
         addMaintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {

@@ -118,6 +118,7 @@ final class StatusReader {
                     version,
                     ApplicationEntry.Condition.FIT,
                     TrafficFigures.NONE,
+                    Optional.empty(),
                     List.of());
         }
     }

@@ -5,6 +5,7 @@ import static io.scrimplb.testing.Patience.NEVER;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
@@ -47,6 +48,7 @@ final class MonitoredBalancer {
 
     final FakeTraffic traffic = new FakeTraffic();
     final List<ApplicationStatus> applications = new ArrayList<>();
+    final List<CertificateStatus> certificates = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();
     final Map<String, Reason> reasons = new HashMap<>();
     /** The protocol of each port. */
@@ -135,7 +137,7 @@ final class MonitoredBalancer {
                                 port.getValue(),
                                 true))
                         .toList(),
-                List.of(),
+                certificates,
                 problems,
                 List.of());
     }
