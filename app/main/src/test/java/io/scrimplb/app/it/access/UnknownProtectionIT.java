@@ -1,5 +1,7 @@
 package io.scrimplb.app.it.access;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -277,6 +279,32 @@ class UnknownProtectionIT {
         Files.delete(members.applications("lb1").resolve("admin.json"));
         awaitStatus("lb1", path, 503);
         assertThat(get("lb1", "/shop/cart").body()).isEqualTo("shop");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aChangeOfProtectionClosesNothingAtTheOtherLoadBalancer(boolean inOverride) throws Exception {
+        define("lb1", "blog", server());
+        members.start("lb1");
+        members.invite("lb2", "lb1");
+        members.start("lb2");
+        awaitStatus("lb2", "/", 200);
+
+        for (int i = 0; i < 6; i++) {
+            int expected = i % 2 == 0 ? 403 : 200;
+            String settings = expected == 403 ? "{" + ALLOW + "}" : "{\"allow\": \"127.0.0.1\"}";
+            var change = new FutureTask<>(() -> inOverride
+                    ? members.call("lb1", "PUT", "config/applications/blog", settings)
+                    : members.call("lb1", "POST", "local-applications", "{\"application\": \"blog\", \"settings\": " + settings + "}"));
+            new Thread(change).start();
+            var limit = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+            int status;
+            do {
+                status = get("lb2", "/").status();
+            } while (status != expected && status != 503 && System.nanoTime() < limit);
+            change.get();
+            assertThat(status).as("change %d", i).isEqualTo(expected);
+        }
     }
 
     private String server() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -109,8 +110,9 @@ class LostProtectionTest {
     void aConfigurationFileCanReturnBeRenamedAndBeEdited() throws Exception {
         protectInFile();
         Path away = Files.move(file, directory.resolve("away"));
-        balancer.command("reload");
-        assertThat(status()).isEqualTo(503);
+        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("stop and start");
+        assertThat(status()).isEqualTo(403);
+        assertThat(restart()).isEqualTo(503);
 
         Files.move(away, otherFile);
         balancer.command("reload");
@@ -121,6 +123,21 @@ class LostProtectionTest {
         assertThat(restart()).isEqualTo(200);
         Files.delete(otherFile);
         assertThat(restart()).isEqualTo(200);
+    }
+
+    @Test
+    void aReloadRefusesAnOlderFileThatAdmitsMoreUntilItIsTouched() throws Exception {
+        protectInFile();
+        Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
+
+        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("'touch " + file + "'");
+        assertThat(status()).isEqualTo(403);
+        assertThat(get("status")).contains("configuration-refused");
+
+        Files.setLastModifiedTime(file, FileTime.fromMillis(System.currentTimeMillis()));
+        balancer.command("reload");
+        assertThat(status()).isEqualTo(200);
+        assertThat(get("status")).doesNotContain("configuration-refused");
     }
 
     @Test

@@ -88,6 +88,17 @@ class PasswordsInTwoPlacesTest {
     }
 
     @Test
+    void anOverrideThatHasNotRecordedWhatItReplacedMayAddUsers() throws Exception {
+        put(OVERRIDE, "'password': ['anna:%1$s', 'bob:%1$s'], 'replace': ['password']".formatted(HASH));
+        announce(ANNA);
+        assertThat(balancer.status("bob:secret")).isEqualTo(200);
+        assertThat(get("status")).doesNotContain("access-overridden");
+
+        announce(ANNA.replace("anna", "carl"));
+        assertThat(get("status")).contains("access-overridden");
+    }
+
+    @Test
     void aUserWhoIsRemovedFromAReplacedLabelIsReportedUntilTheOverrideDropsThemToo() throws Exception {
         announce("'password': ['anna:%1$s', 'bob:%1$s']".formatted(HASH));
         String all = "'password': ['anna:%1$s', 'bob:%1$s', 'carl:%1$s'], 'replace': ['password']".formatted(HASH);

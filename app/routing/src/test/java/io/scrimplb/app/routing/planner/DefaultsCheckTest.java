@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.planner;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.stream.Collectors;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -70,6 +73,52 @@ class DefaultsCheckTest {
         assertThat(servesWithFile("a", OPEN, 4)).isFalse();
         assertThat(servesWithFile("a", ALLOW, 5)).isTrue();
         assertThat(servesWithFile("b", OTHER_ALLOW, 6)).isTrue();
+    }
+
+    private static String networks(int count) {
+        return LongStream.range(0, count)
+                .mapToObj(i -> "\"10.0." + i + ".1\"")
+                .collect(Collectors.joining(",", "{\"allow\": [", "]}"));
+    }
+
+    @Test
+    void anOlderFileServesOnlyIfItAdmitsNobodyElse() {
+        servesWithFile("a", networks(101), 9);
+        assertThat(servesWithFile("a", networks(100), 5)).isTrue();
+        assertThat(servesWithFile("a", networks(1), 4)).isTrue();
+
+        assertThat(servesWithFile("a", OPEN, 7)).isFalse();
+        assertThat(servesWithFile("a", networks(2), 3)).isFalse();
+        assertThat(check().error().toString()).contains("older than the one that was served", "'touch a'");
+        assertThat(servesWithFile("a", networks(2), 10)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            'allow': ['::1', '::2']                              | 'allow': '::1', 'when': {'paths': '/a'}     | false
+            'allow': ['::1', '::2'], 'when': {'paths': '/a'}     | 'allow': '::1', 'when': {'paths': '/a'}     | true
+            'allow': ['::1', '::2']                              | 'deny': '::1'                               | false
+            'deny': ['::1', '::2']                               | 'deny': '::1'                               | false
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x', 'emails': ['a@b.c']} | true
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'y', 'emails': ['a@b.c']} | false
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x'}                      | false
+            """)
+    void anOlderFilterNeedsTheSameKindAndCondition(String recorded, String older, boolean serves) {
+        servesWithFile("a", ("{'filters': [{" + recorded + "}]}").replace('\'', '"'), 2);
+
+        assertThat(servesWithFile("a", ("{'filters': [{" + older + "}]}").replace('\'', '"'), 1)).isEqualTo(serves);
+    }
+
+    @Test
+    void reopeningSaysWhatThenHolds() {
+        servesWithFile("a", ALLOW, 5);
+        servesWithFile("a", OPEN, 3);
+        assertThat(check().reopening(NOW).orElseThrow().effect()).contains("become public");
+
+        servesWithFile("a", OTHER_ALLOW, 4);
+        assertThat(check().reopening(NOW).orElseThrow().effect())
+                .contains("Networks admitted: 198.51.100.0/24.")
+                .doesNotContain("public");
     }
 
     @Test

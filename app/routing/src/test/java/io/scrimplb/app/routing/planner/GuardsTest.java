@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import java.util.stream.Collectors;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -648,6 +649,32 @@ class GuardsTest {
         assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("503");
 
         assertThat(followHint()).isEqualTo("admin protected");
+    }
+
+    private static String users(int count, char password) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "\"u" + i + ":$apr1$rfxpN3Vi$" + password + "bVxIMrEBfobWLmHO9hAP.\"")
+                .collect(Collectors.joining(",", "{\"password\": [", "]}"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void undoingAnAddedUserOrAChangedPasswordServesButUndoingARemovalDoesNot(int count) {
+        run("one", file("admin", URL, users(count + 1, 'a'), 20));
+        assertThat(run("one", file("admin", URL, users(count, 'a'), 12))).isEqualTo("admin protected");
+        assertThat(run("one", file("admin", URL, users(count, 'b'), 11))).isEqualTo("admin protected");
+
+        assertThat(run("one", file("admin", URL, OPEN, 15))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 10))).isEqualTo("503");
+        assertThat(cluster.problems().toString()).contains("older than the one that was served", "'touch ");
+        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 21))).isEqualTo("admin protected");
+    }
+
+    @Test
+    void anOlderListThatIsTooLongToCompareStaysClosed() {
+        run("one", file("admin", URL, users(299, 'a'), 20));
+
+        assertThat(run("one", file("admin", URL, users(300, 'a'), 10))).isEqualTo("503");
     }
 
     @Test
