@@ -32,6 +32,12 @@ public final class GuardTable implements Feature {
     /** How long a change waits for the other load balancers to confirm that they have saved it. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
+    /**
+     * How long a planned guard is kept from the other load balancers. They derive it from the same document or
+     * announcement, and would close the route if the guard arrived first.
+     */
+    private static final Duration SOURCE_HEAD_START = Duration.ofSeconds(1);
+
     private static final String WAITING = "waiting for the other load balancers to say which routes are protected";
 
     private final RegistryAccess control;
@@ -72,7 +78,7 @@ public final class GuardTable implements Feature {
         registry.mergeGuards(storage.values());
         registry.onGuardsChanged(changes -> worker.execute(() -> {
             storage.merge(changes);
-            table.push(changes);
+            worker.after(SOURCE_HEAD_START, () -> table.push(changes));
         }));
         storage.onChange(changes -> {
             pending.incrementAndGet();

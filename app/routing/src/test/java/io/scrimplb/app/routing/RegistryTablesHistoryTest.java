@@ -75,7 +75,7 @@ final class RegistryTablesHistoryTest {
     private static Guard guard(String name, int number) {
         var route = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, name + ".test", "/admin");
         var protection = new Guard.Protection(
-                Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of(), 0);
+                Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of(), List.of(), 0);
         boolean removed = name.equals("contested") && number % 2 == 0;
         return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number);
     }

@@ -216,7 +216,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 }
                 checkServes(next, handedOver);
                 if (before.wasReady() && !obstacles.isEmpty()) {
-                    throw failure("the new process did not become ready: " + String.join("; ", obstacles));
+                    throw failure("the new process did not become ready: " + String.join("; ", obstacles)
+                            + hints(next, obstacles));
                 }
                 awaitFirstChecks(next);
             }
@@ -303,6 +304,14 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
+    }
+
+    /** The status of the new process ends with it, so its last message has to say what to do. */
+    private static String hints(LoadBalancer next, List<String> obstacles) {
+        return next.status().registry().problems().stream()
+                .filter(problem -> obstacles.contains(problem.message()))
+                .map(problem -> " " + problem.hint())
+                .collect(Collectors.joining());
     }
 
     @Override

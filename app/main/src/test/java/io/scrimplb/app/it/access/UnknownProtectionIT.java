@@ -1,7 +1,5 @@
 package io.scrimplb.app.it.access;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -295,7 +295,11 @@ class UnknownProtectionIT {
             String settings = expected == 403 ? "{" + ALLOW + "}" : "{\"allow\": \"127.0.0.1\"}";
             var change = new FutureTask<>(() -> inOverride
                     ? members.call("lb1", "PUT", "config/applications/blog", settings)
-                    : members.call("lb1", "POST", "local-applications", "{\"application\": \"blog\", \"settings\": " + settings + "}"));
+                    : members.call(
+                            "lb1",
+                            "POST",
+                            "local-applications",
+                            "{\"application\": \"blog\", \"settings\": " + settings + "}"));
             new Thread(change).start();
             var limit = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
             int status;

@@ -16,6 +16,11 @@ public enum PlatformProblem implements ProblemCode {
             "{errors}. The process keeps its previous configuration, but cannot be restarted until the"
                     + " file is corrected.",
             "Correct the file and run 'scrimp reload'.")),
+    CONFIGURATION_REFUSED(error(
+            "configuration file",
+            "The last reload on {machine} was refused",
+            "The load balancer keeps its previous configuration, because the new one would close its sites. {reason}",
+            "Run 'scrimp reload' again, which says what to do if the reason remains.")),
     CONFIGURATION_NOT_RELOADED(error(
             "configuration file",
             "The configuration file on {machine} is not in force",

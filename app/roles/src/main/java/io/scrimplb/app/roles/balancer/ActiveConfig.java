@@ -488,7 +488,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      * @param others called with the new configuration if it is valid
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
-        Reload result = watch.reload(fresh -> {
+        Reload result = watch.reload(this::lostDefaults, fresh -> {
             certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
             loaded = fresh;
             staticApplications();
@@ -500,6 +500,16 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             whyNotApplied().ifPresent(errors::add);
         }
         return new Reload(result.applied(), errors, result.needRestart());
+    }
+
+    /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */
+    private Optional<Problem> lostDefaults(LoadedConfig fresh) {
+        var loss = new CompletableFuture<Optional<Problem>>();
+        var unused = control.change(registry -> {
+            loss.complete(registry.lossWith(fresh.config().loadBalancer().defaults()));
+            return false;
+        });
+        return TimeLimit.awaitOrElse(loss, RELOAD_LIMIT, Optional.empty());
     }
 
     private Optional<String> whyNotApplied() {

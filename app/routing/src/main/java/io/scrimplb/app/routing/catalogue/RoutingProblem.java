@@ -292,16 +292,18 @@ public enum RoutingProblem implements ProblemCode {
     DEFAULT_FILTERS_LOST(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
-            "Access was restricted for all applications with {filters}, which is now missing, damaged or older.",
+            "Access was restricted for all applications with {filters}, which is now missing, damaged or older.{advice}",
             "Put it back, and reload or restart if it is a file or a variable. To serve without it, run"
-                    + " 'scrimp reopen defaults' on {name}.")),
+                    + " 'scrimp reopen defaults' on {name}. If a reload or --replace was refused, that command works only"
+                    + " after you stop and start the load balancer.")),
     DEFAULT_FILTERS_MISSING(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
             "The configuration file of {other} restricts access to all applications with {filters}, and this load"
                     + " balancer has no such setting.",
             "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
-                    + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}.")),
+                    + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}."
+                    + " A later change to the filters in the file of {other} closes it again.")),
     DEFAULT_FILTERS_DIFFER(warning(
             "load balancer",
             "The load balancers {name} and {other} admit different clients",
@@ -327,7 +329,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",
             "That load balancer may lack the application's protection.",
-            "Run 'scrimp status' to see what the load balancer {machine} needs.")),
+            "Run 'scrimp status' to see what the load balancer on {machine} needs.")),
     BALANCER_GONE(warning(
                     "load balancer",
                     "The load balancer {name} is gone",

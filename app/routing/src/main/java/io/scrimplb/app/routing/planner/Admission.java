@@ -377,6 +377,7 @@ final class Admission {
                     definition.identity(),
                     definition.timeMillis(),
                     branch == null ? guarded.accessHashes() : List.of(),
+                    branch == null && !application.isContainer() ? Audience.of(guarded) : List.of(),
                     application.origin().protectedBy(),
                     application.origin().protectedBy().isEmpty()
                             ? 0
@@ -391,6 +392,7 @@ final class Admission {
                     name,
                     settings.policy().shared().overrideMillis(name),
                     override.accessHashes(),
+                    Audience.of(override),
                     List.of(),
                     0));
         }

@@ -12,9 +12,11 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +45,7 @@ public final class DefaultsCheck {
 
     private final FileDefaults own;
     private final List<FileDefaults> others;
+    private final List<FilterSpec> filters;
     private final List<String> localHashes;
     private final List<String> sharedHashes;
     private final Lineage lineage;
@@ -64,6 +67,7 @@ public final class DefaultsCheck {
                 .filter(entry -> !entry.id().equals(own.id()))
                 .sorted(FileDefaults.OLDEST_FIRST)
                 .toList();
+        this.filters = defaults.settings().filters();
         this.localHashes = defaults.fileAccessHashes();
         this.sharedHashes = shared.defaults().layer().accessHashes();
         this.lineage = shared.defaultsLineage();
@@ -79,8 +83,14 @@ public final class DefaultsCheck {
     private boolean isLost(Place recorded) {
         return !isInForce(recorded)
                 && sources.stream()
-                        .noneMatch(
-                                source -> withdraws(source.origin(), recorded.origin()) || replaces(source, recorded));
+                        .noneMatch(source -> withdraws(source.origin(), recorded.origin())
+                                || replaces(source, recorded)
+                                || admitsNoMore(source, recorded));
+    }
+
+    private static boolean admitsNoMore(FilterSource source, Place recorded) {
+        return source.origin().id().equals(recorded.origin().id())
+                && Audience.admitNoMore(Audience.of(source.settings()), recorded.audiences());
     }
 
     private boolean isInForce(Place place) {
@@ -133,7 +143,9 @@ public final class DefaultsCheck {
     /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
     public FileDefaults entry(Instant now) {
         // A file that was read by mistake must not be missed in turn when the right one is back.
-        Stream<Place> applied = presentPlaces().stream().filter(place -> lost.isEmpty() || isRecorded(place.origin()));
+        Stream<Place> applied = lost.isEmpty()
+                ? presentPlaces().stream().map(this::withLatestTime)
+                : presentPlaces().stream().filter(place -> isRecorded(place.origin()));
         List<Place> places = Stream.concat(applied, lost.stream()).toList();
         List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
         boolean sameHashes = hashes.equals(own.hashes());
@@ -144,11 +156,22 @@ public final class DefaultsCheck {
         return new FileDefaults(own.id(), own.machine(), hashes, sameHashes ? own.stampMillis() : stamp, places, stamp);
     }
 
+    /** If an older file turned the recorded time back, any state in between could withdraw the filters. */
+    private Place withLatestTime(Place present) {
+        return own.places().stream()
+                .filter(recorded -> recorded.isNewerThan(present.origin()))
+                .map(Place::origin)
+                .max(Comparator.comparingLong(Origin::timeMillis))
+                .map(present::withOrigin)
+                .orElse(present);
+    }
+
     private List<Place> presentPlaces() {
         return sources.stream()
                 .map(source -> new Place(
                         source.origin(),
                         source.settings().accessHashes(),
+                        Audience.of(source.settings()),
                         ProtectionText.summary(source.settings().filters()),
                         false))
                 .filter(place -> !place.hashes().isEmpty())
@@ -196,10 +219,15 @@ public final class DefaultsCheck {
         return missing().stream().flatMap(place -> place.hashes().stream()).collect(Collectors.toSet());
     }
 
+    /** Returns the error about filters that this load balancer has had itself, if any are lost. */
+    public Optional<Problem> loss() {
+        return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost));
+    }
+
     /** Returns the reason for {@link #missingHashes}, or empty if there are none. */
     public Optional<Problem> error() {
         if (!lost.isEmpty()) {
-            return Optional.of(lossOf(lost));
+            return loss();
         }
         for (FileDefaults other : others) {
             List<Place> places = missingOf(other);
@@ -217,7 +245,13 @@ public final class DefaultsCheck {
     }
 
     private Problem lossOf(List<Place> places) {
-        return RoutingProblem.DEFAULT_FILTERS_LOST.about(own.machine(), arg("filters", describe(places)));
+        String advice = sources.stream()
+                .map(FilterSource::origin)
+                .filter(file -> lost.stream().anyMatch(place -> place.isNewerThan(file)))
+                .map(file -> ProtectionText.olderFile(file.id(), own.machine(), true))
+                .collect(Collectors.joining());
+        return RoutingProblem.DEFAULT_FILTERS_LOST.about(
+                own.machine(), arg("filters", describe(places)), arg("advice", advice));
     }
 
     /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
@@ -242,8 +276,16 @@ public final class DefaultsCheck {
         long stamp = nextStamp(now);
         return Optional.of(new Reopening(
                 new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), stamp),
-                "Once reopened, applications that have no other protection become public, because " + own.machine()
-                        + " then serves without " + describe(missing()) + "."));
+                "Once reopened, " + own.machine() + " serves without " + describe(missing()) + ". " + remainder()));
+    }
+
+    private String remainder() {
+        String summary = ProtectionText.summary(filters);
+        String outcome = Guards.refuseByDefault(filters)
+                ? "All applications then have " + summary
+                : "Applications that have no other protection become public"
+                        + (summary.isEmpty() ? "" : ", apart from " + summary);
+        return outcome + "." + ProtectionText.admitted(filters);
     }
 
     private static String describe(List<Place> places) {

@@ -33,16 +33,28 @@ public record FileDefaults(
      * The access filters of one source.
      *
      * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if an earlier build did not record it
+     * @param audiences whom the filters admit; empty if that is unknown
      * @param summary the filters in the operator's words
      * @param lost whether the filters are gone, although their source has not withdrawn them
      */
-    public record Place(Origin origin, List<String> hashes, String summary, boolean lost) {
+    public record Place(Origin origin, List<String> hashes, List<Audience> audiences, String summary, boolean lost) {
         boolean isShared() {
             return origin.kind() == Origin.Kind.DOCUMENT;
         }
 
         Place asLost() {
-            return new Place(origin, hashes, summary, true);
+            return new Place(origin, hashes, audiences, summary, true);
+        }
+
+        Place withOrigin(Origin other) {
+            return new Place(other, hashes, audiences, summary, lost);
+        }
+
+        /** Returns whether a source is an older state of the file that had these filters. */
+        boolean isNewerThan(Origin file) {
+            return file.kind() == Origin.Kind.FILE
+                    && file.id().equals(origin.id())
+                    && file.timeMillis() < origin.timeMillis();
         }
 
         String description() {
@@ -60,7 +72,8 @@ public record FileDefaults(
     public FileDefaults {
         updatedMillis = Math.max(updatedMillis, stampMillis);
         if (places.isEmpty() && !hashes.isEmpty()) {
-            places = List.of(new Place(new Origin(Origin.Kind.FILE, "", stampMillis), hashes, "access filters", false));
+            places = List.of(new Place(
+                    new Origin(Origin.Kind.FILE, "", stampMillis), hashes, List.of(), "access filters", false));
         }
     }
 

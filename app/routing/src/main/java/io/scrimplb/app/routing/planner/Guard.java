@@ -59,6 +59,7 @@ public record Guard(
      * @param source the identity of the definition, or the application name of the override
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
      * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
+     * @param audiences whom the filters admit; empty if that is unknown
      * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
      * @param configMillis the modification time of the file that holds the settings in {@code protectedBy}, or 0
      */
@@ -70,6 +71,7 @@ public record Guard(
             String source,
             long timeMillis,
             @JsonInclude(NON_EMPTY) List<String> filters,
+            @JsonInclude(NON_EMPTY) List<Audience> audiences,
             @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
             @JsonInclude(NON_DEFAULT) long configMillis) {
         /** Maximum number of hashes in {@link #filters}, because each guard stores them for each of its sources. */
@@ -86,9 +88,25 @@ public record Guard(
             return !other.filters.isEmpty() && filters.containsAll(other.filters);
         }
 
+        Protection noOlderThan(Protection other) {
+            long time = Math.max(timeMillis, other.timeMillis);
+            long config = configMillis == 0 ? 0 : Math.max(configMillis, other.configMillis);
+            return new Protection(
+                    layer, hash, summary, closesContainer, source, time, filters, audiences, protectedBy, config);
+        }
+
         Protection withTime(long millis) {
             return new Protection(
-                    layer, hash, summary, closesContainer, source, millis, filters, protectedBy, configMillis);
+                    layer,
+                    hash,
+                    summary,
+                    closesContainer,
+                    source,
+                    millis,
+                    filters,
+                    audiences,
+                    protectedBy,
+                    configMillis);
         }
     }
 

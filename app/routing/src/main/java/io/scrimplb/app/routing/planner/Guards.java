@@ -252,10 +252,13 @@ final class Guards {
     private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
         boolean later = offered.timeMillis() > required.timeMillis();
         boolean sameSource = offered.source().equals(required.source());
-        // An older state that has every filter withdraws nothing. An old container, however, may merely have restarted.
+        // An older state that admits nobody else withdraws nothing. An old container, however, may merely have
+        // restarted.
         boolean mayBeRestored = required.layer() == Layer.OVERRIDE
                 || !(candidate.application().isContainer() || candidate.source().isAbsent());
-        if (sameSource && mayBeRestored && offered.includes(required)) {
+        boolean admitsNoMore =
+                offered.includes(required) || Audience.admitNoMore(offered.audiences(), required.audiences());
+        if (sameSource && mayBeRestored && admitsNoMore) {
             return true;
         }
         if (sameSource && required.layer() == Layer.OVERRIDE) {
@@ -341,10 +344,12 @@ final class Guards {
         }
         List<Protection> all = new ArrayList<>(entry.protections);
         all.removeIf(known -> first.protections().stream()
+                .map(current -> toRecord(current, entry))
                 .noneMatch(current ->
                         current.layer() == known.layer() && current.hash().equals(known.hash())));
         List<Protection> serving = application.members().stream()
                 .flatMap(member -> member.protections().stream())
+                .map(current -> toRecord(current, entry))
                 .toList();
         if (!all.containsAll(serving)) {
             // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
@@ -359,6 +364,37 @@ final class Guards {
             entry.application = first.name();
             entry.protections = all;
         }
+    }
+
+    /**
+     * Keeps an older state of a source from turning its guard's time back, which would let any state in between lift the
+     * guard. An older override changes nothing, because another load balancer may serve the newer one.
+     */
+    private static Protection toRecord(Protection served, Entry entry) {
+        for (Protection known : entry.protections) {
+            if (known.source().equals(served.source())) {
+                boolean stays = known.timeMillis() > served.timeMillis()
+                        && (served.layer() == Layer.OVERRIDE || served.hash().equals(known.hash()));
+                return stays ? known : served.noOlderThan(known);
+            }
+        }
+        return served;
+    }
+
+    /** Returns how to accept a candidate's file if it is older than the route's guard, or else an empty string. */
+    String adviceOnAge(Candidate candidate, Route route) {
+        Definition definition = candidate.definition();
+        Origin origin = candidate.application().origin();
+        boolean needsReload =
+                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
+        boolean isOlder = affectedBy(route).stream()
+                .anyMatch(entry -> entry.protections.stream()
+                        .anyMatch(required -> required.source().equals(definition.identity())
+                                && required.timeMillis() > definition.timeMillis()
+                                && !satisfies(candidate, entry, required)));
+        return isOlder && (needsReload || origin.kind() == Origin.Kind.FILE)
+                ? ProtectionText.olderFile(origin.id(), candidate.source().machine(), needsReload)
+                : "";
     }
 
     /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */

@@ -124,6 +124,7 @@ public final class Planner {
                                         arg("url", tls.url(route)),
                                         arg("holder", required.application()),
                                         arg("protection", required.protection()),
+                                        arg("advice", guards.adviceOnAge(candidate, route)),
                                         arg("offered", ProtectionText.of(candidate.protections())))));
             }
         }

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AccessSpec;
@@ -84,6 +85,13 @@ final class ProtectionText {
                         + place(protection) + outerSettings(protection))
                 .distinct()
                 .collect(Collectors.joining(" and "));
+    }
+
+    /** Returns the sentences that say how to accept a restored file, each preceded by a space. */
+    static String olderFile(String path, String machine, boolean needsReload) {
+        return " The file is older than the one that was served. If you meant to go back to it, run 'touch "
+                + QuotedText.forShell(UntrustedText.printable(path)) + (needsReload ? "' and 'scrimp reload'" : "'")
+                + " on " + machine + ".";
     }
 
     private static String outerSettings(Protection protection) {

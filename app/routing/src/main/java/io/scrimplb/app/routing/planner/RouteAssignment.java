@@ -236,6 +236,7 @@ final class RouteAssignment {
                 arg("holder", required.application()),
                 arg("protection", required.protection()),
                 arg("offered", ProtectionText.of(candidate.protections())),
+                arg("advice", guards.adviceOnAge(candidate, route)),
                 arg("url", tls.url(route))));
     }
 

@@ -9,6 +9,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.Definition;
@@ -545,6 +546,19 @@ public final class Registry {
 
     private DefaultsCheck checkDefaults() {
         return new DefaultsCheck(ownDefaults, allDefaults, policy.claims().defaults(), policy.shared());
+    }
+
+    /** Returns the error with which other defaults would close the applications, unless they are closed already. */
+    public Optional<Problem> lossWith(ApplicationDefaults next) {
+        DefaultsCheck present = checkDefaults();
+        return present.error().isPresent()
+                ? Optional.empty()
+                : new DefaultsCheck(
+                                present.entry(clock.instant()),
+                                allDefaults,
+                                next.with(policy.shared()),
+                                policy.shared())
+                        .loss();
     }
 
     private List<Problem> problemsOfDefaults(Plan current) {

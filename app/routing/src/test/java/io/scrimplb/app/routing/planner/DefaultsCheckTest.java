@@ -1,8 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.Collectors;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -21,8 +18,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which changes withdraw the access filters for all applications, especially with a second load balancer. */
 class DefaultsCheckTest {
@@ -106,7 +106,8 @@ class DefaultsCheckTest {
     void anOlderFilterNeedsTheSameKindAndCondition(String recorded, String older, boolean serves) {
         servesWithFile("a", ("{'filters': [{" + recorded + "}]}").replace('\'', '"'), 2);
 
-        assertThat(servesWithFile("a", ("{'filters': [{" + older + "}]}").replace('\'', '"'), 1)).isEqualTo(serves);
+        assertThat(servesWithFile("a", ("{'filters': [{" + older + "}]}").replace('\'', '"'), 1))
+                .isEqualTo(serves);
     }
 
     @Test

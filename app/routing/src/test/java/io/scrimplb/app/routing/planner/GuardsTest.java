@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.planner;
 
-import java.util.stream.Collectors;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
@@ -37,6 +36,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Reloads the configuration file. If the file's settings cannot take effect, reports why. Thread-safe. */
 public final class ConfigurationWatch {
@@ -34,6 +35,7 @@ public final class ConfigurationWatch {
     private List<String> needRestart = List.of();
     private List<Problem> skipped;
     private boolean refused;
+    private Optional<Problem> objection = Optional.empty();
     private final PolledFile<FileStamp> polled = new PolledFile<>();
 
     /**
@@ -60,12 +62,22 @@ public final class ConfigurationWatch {
 
     /** Reloads the configuration with {@link Reload#run} and updates the reported problems. */
     public Reload reload(Consumer<LoadedConfig> apply) {
+        return reload(fresh -> Optional.empty(), apply);
+    }
+
+    /** Like {@link #reload(Consumer)}, but refuses a valid configuration for which {@code check} returns a problem. */
+    public Reload reload(Function<LoadedConfig, Optional<Problem>> check, Consumer<LoadedConfig> apply) {
         loading.lock();
         try {
             markRead();
-            Reload result = Reload.run(started, role, apply.andThen(fresh -> skipped = fresh.skipped()));
+            objection = Optional.empty();
+            Reload result = Reload.run(
+                    started,
+                    role,
+                    fresh -> objection = check.apply(fresh),
+                    apply.andThen(fresh -> skipped = fresh.skipped()));
             refused = !result.applied();
-            errors = refused ? result.errors() : List.of();
+            errors = refused && objection.isEmpty() ? result.errors() : List.of();
             needRestart = refused ? needRestart : result.needRestart();
             publish();
             return result;
@@ -110,6 +122,9 @@ public final class ConfigurationWatch {
         if (!errors.isEmpty()) {
             all.add(PlatformProblem.CONFIGURATION_INVALID.of(arg(
                     "errors", String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size()))))));
+        } else if (objection.isPresent()) {
+            all.add(PlatformProblem.CONFIGURATION_REFUSED.of(
+                    arg("reason", objection.get().message())));
         } else if (refused) {
             all.add(PlatformProblem.CONFIGURATION_NOT_RELOADED.of());
         }

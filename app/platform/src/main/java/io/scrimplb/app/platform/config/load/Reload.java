@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,15 +39,29 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         needRestart = List.copyOf(needRestart);
     }
 
+    /** Reloads any valid configuration, and logs the result. */
+    public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
+        return run(started, role, fresh -> Optional.empty(), apply);
+    }
+
     /**
      * Reloads the configuration and logs the result.
      *
      * @param started the configuration with which the process started
+     * @param check returns a reason to refuse a valid configuration, if there is one
      * @param apply applies the new configuration if it is valid
      */
-    public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
+    public static Reload run(
+            LoadedConfig started,
+            Role role,
+            Function<LoadedConfig, Optional<Problem>> check,
+            Consumer<LoadedConfig> apply) {
         try {
             LoadedConfig fresh = started.source().load();
+            Optional<Problem> objection = check.apply(fresh);
+            if (objection.isPresent()) {
+                throw new ConfigException(List.of(objection.get()));
+            }
             fresh.skipped().forEach(problem -> log.warn("{}", problem));
             fresh.warnings().forEach(note -> log.warn("{}", note));
             apply.accept(fresh);

@@ -46,7 +46,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
 
     /**
      * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or it
-     * has changed since it was replaced, and lacks a value that is in force.
+     * is known to have changed since it was replaced, and lacks a value that is in force.
      */
     static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
         EverydayAccess access = of(definition, override);
@@ -54,7 +54,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
         for (String key : override.replaced()) {
             String hash = hashOf(definition, key);
             boolean changed =
-                    !hash.isEmpty() && !hash.equals(override.replacedHashes().get(key));
+                    !hash.isEmpty() && !hash.equals(override.replacedHashes().getOrDefault(key, hash));
             if (hasMore(access.defined, access.inForce, key)
                     || (changed && hasMore(access.inForce, access.defined, key))) {
                 ignored.add(key);
