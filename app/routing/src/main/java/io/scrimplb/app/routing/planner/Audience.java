@@ -4,7 +4,7 @@ import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
-import io.scrimplb.io.Sha256;
+import io.scrimplb.io.Sha200;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.Collection;
@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * @param entries a short hash of each user name, group and network that the filter admits. Passwords do not count
  */
 public record Audience(String rule, List<String> entries) {
-    /** Maximum number of hashes for one source, because every guard of that source stores them. */
+    /** Maximum number of hashes for one source, so that a guard with all its sources fits into one message. */
     private static final int MAX_HASHES = 256;
 
     private static final int HASH_BYTES = 5;
@@ -34,7 +34,8 @@ public record Audience(String rule, List<String> entries) {
                 .filter(filter -> !filter.accessHash().isEmpty())
                 .map(Audience::ofFilter)
                 .toList();
-        return all.stream().mapToInt(audience -> 1 + audience.entries.size()).sum() > MAX_HASHES ? List.of() : all;
+        int hashes = all.stream().mapToInt(audience -> audience.entries.size()).sum();
+ return all.size() > Guard.Protection.MAX_FILTERS || hashes > MAX_HASHES ? List.of() : all;
     }
 
     /** Returns whether each recorded filter is known to have a counterpart that admits nobody else. */
