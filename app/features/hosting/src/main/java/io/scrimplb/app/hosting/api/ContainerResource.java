@@ -12,16 +12,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Lists the running containers of this machine, so that the console can offer them for publishing. Thread-safe. */
 record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) implements Resource.Handler {
     /** @param ports the TCP ports that the container exposes
      * @param applications the applications that already lead to it */
-    record Running(String name, List<Integer> ports, List<String> applications) {}
+    record Running(String name, List<Integer> ports, List<String> applications, boolean reachable) {}
 
-    /** @param watched whether Docker support is on */
-    record Listing(boolean watched, List<Running> containers) {}
+    /**
+     * @param watched whether Docker support is on
+     * @param network see {@link ContainerWatcher#applicationNetwork}
+     */
+    record Listing(boolean watched, List<Running> containers, Optional<String> network) {}
 
     Resource resource() {
         return new Resource("GET", "/api/v1/containers", Access.OPERATE, this);
@@ -37,14 +41,18 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
                 .filter(Application::hasContainerAddress)
                 .collect(Collectors.groupingBy(
                         Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
+        Set<String> unreachable =
+                watcher.map(ContainerWatcher::unreachableContainers).orElse(Set.of());
         List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
                 .filter(container -> container.state().runs())
                 .sorted(Comparator.comparing(Container::name))
                 .map(container -> new Running(
                         container.name(),
                         List.copyOf(container.exposed()),
-                        applications.getOrDefault(container.name(), List.of())))
+                        applications.getOrDefault(container.name(), List.of()),
+                        !unreachable.contains(container.name())))
                 .toList();
-        return Reply.jsonLine(200, new Listing(watcher.isPresent(), running));
+        return Reply.jsonLine(
+                200, new Listing(watcher.isPresent(), running, watcher.flatMap(ContainerWatcher::applicationNetwork)));
     }
 }
