@@ -4,7 +4,7 @@ import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
-import io.scrimplb.io.Sha200;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.Collection;
@@ -23,7 +23,7 @@ import java.util.TreeMap;
  */
 public record Audience(String rule, List<String> entries) {
     /** Maximum number of hashes for one source, so that a guard with all its sources fits into one message. */
-    private static final int MAX_HASHES = 256;
+    private static final int MAX_HASHES = 200;
 
     private static final int HASH_BYTES = 5;
 
@@ -35,7 +35,7 @@ public record Audience(String rule, List<String> entries) {
                 .map(Audience::ofFilter)
                 .toList();
         int hashes = all.stream().mapToInt(audience -> audience.entries.size()).sum();
- return all.size() > Guard.Protection.MAX_FILTERS || hashes > MAX_HASHES ? List.of() : all;
+        return all.size() > Guard.Protection.MAX_FILTERS || hashes > MAX_HASHES ? List.of() : all;
     }
 
     /** Returns whether each recorded filter is known to have a counterpart that admits nobody else. */

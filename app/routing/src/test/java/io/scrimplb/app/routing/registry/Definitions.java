@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.TestSettings;
@@ -70,7 +70,8 @@ public final class Definitions {
                 .map(upstream -> upstream.endpoints().isEmpty()
                         ? "503"
                         : upstream.name()
-                                + (upstream.filters().stream().anyMatch(AllowSpec.class::isInstance) || AuthSpec.isAmong(upstream.filters())
+                                + (upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)
+                                                || AuthSpec.isAmong(upstream.filters())
                                         ? " protected"
                                         : " open"))
                 .orElse("404");
