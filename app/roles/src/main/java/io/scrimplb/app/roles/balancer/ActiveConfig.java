@@ -264,12 +264,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return all;
     }
 
-    private static Application withFileConsulted(Application document, Application merged) {
+    private Application withFileConsulted(Application document, Application merged) {
         boolean inherits = !merged.options()
                 .settings()
                 .accessHash()
                 .equals(document.options().settings().accessHash());
-        return merged.withOrigin(merged.origin().withConsulted(OuterSetting.CONFIGURATION_FILE, inherits));
+        return merged.withOrigin(merged.origin()
+                .withConsulted(OuterSetting.CONFIGURATION_FILE, inherits)
+                .withConfigMillis(loaded.fileMillis()));
     }
 
     /** Returns whether the file or the shared documents define any static backends. */
@@ -393,6 +395,25 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .toList();
     }
 
+    /** Refuses an edit that would open a restored static backend in passing. */
+    @Override
+    public Optional<String> refusal(DocumentKey key, String content) {
+        return control.status().registry().outdated().stream()
+                .filter(outdated -> outdated.definition().application().name().equals(key.name()))
+                .flatMap(outdated -> readAlone(key, content).staticBackends().stream()
+                        .filter(outdated::isReplacedBy)
+                        .flatMap(edited -> outdated.refusalOf(edited).stream()))
+                .findFirst();
+    }
+
+    private SharedConfig readAlone(DocumentKey key, String content) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        synchronized (candidateLock) {
+            reader.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
+        }
+        return reader.result().config();
+    }
+
     /** Records in an override what it replaces; see {@link EverydayAccess#replacedHashes}. */
     @Override
     public String completed(DocumentKey key, String content) {
@@ -400,16 +421,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             return content;
         }
         var definition = control.status().registry().definitions().get(key.name());
-        var edited = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-        synchronized (candidateLock) {
-            edited.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
-        }
         Map<String, String> hashes = EverydayAccess.replacedHashes(
                 definition == null
                         ? SettingsLayer.NONE
                         : definition.application().options().settings(),
                 shared().application(key.name()).settings(),
-                edited.result().config().application(key.name()).settings());
+                readAlone(key, content).application(key.name()).settings());
         ObjectNode document = DocumentContent.read(content);
         document.remove(FilterSchema.REPLACED_HASHES.name());
         if (!hashes.isEmpty()) {
@@ -471,7 +488,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      * @param others called with the new configuration if it is valid
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
-        Reload result = watch.reload(fresh -> {
+        Reload result = watch.reload(this::lostDefaults, fresh -> {
             certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
             loaded = fresh;
             staticApplications();
@@ -483,6 +500,16 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             whyNotApplied().ifPresent(errors::add);
         }
         return new Reload(result.applied(), errors, result.needRestart());
+    }
+
+    /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */
+    private Optional<Problem> lostDefaults(LoadedConfig fresh) {
+        var loss = new CompletableFuture<Optional<Problem>>();
+        var unused = control.change(registry -> {
+            loss.complete(registry.lossWith(fresh.config().loadBalancer().defaults()));
+            return false;
+        });
+        return TimeLimit.awaitOrElse(loss, RELOAD_LIMIT, Optional.empty());
     }
 
     private Optional<String> whyNotApplied() {

@@ -377,7 +377,11 @@ final class Admission {
                     definition.identity(),
                     definition.timeMillis(),
                     branch == null ? guarded.accessHashes() : List.of(),
-                    application.origin().protectedBy()));
+                    branch == null && !application.isContainer() ? Audience.of(guarded) : List.of(),
+                    application.origin().protectedBy(),
+                    application.origin().protectedBy().isEmpty()
+                            ? 0
+                            : application.origin().configMillis()));
         }
         if (!override.accessHash().isEmpty()) {
             protections.add(new Guard.Protection(
@@ -388,7 +392,9 @@ final class Admission {
                     name,
                     settings.policy().shared().overrideMillis(name),
                     override.accessHashes(),
-                    List.of()));
+                    Audience.of(override),
+                    List.of(),
+                    0));
         }
         return protections;
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.settings.Lineage;
@@ -28,6 +29,7 @@ final class Guards {
 
     private static final Comparator<Protection> ORDER = Comparator.comparing(Protection::layer)
             .thenComparingLong(Protection::timeMillis)
+            .thenComparingLong(Protection::configMillis)
             .thenComparing(Protection::source)
             .reversed();
 
@@ -170,7 +172,10 @@ final class Guards {
         SettingsLayer own = application.options().settings();
         // The settings for containers only keep those private that do not protect themselves.
         boolean closesContainer = application.isContainer() && refuseByDefault(own.filters());
-        if (!closesContainer && !application.origin().consulted().containsAll(recorded.protectedBy())) {
+        Origin origin = application.origin();
+        boolean lacksSetting =
+                !origin.consulted().containsAll(recorded.protectedBy()) || hasOlderConfig(origin, recorded);
+        if ((!closesContainer && lacksSetting) || inheritsOlderFilters(origin, recorded)) {
             return false;
         }
         if (definition.timeMillis() != recorded.timeMillis()) {
@@ -181,6 +186,15 @@ final class Guards {
         boolean hasLostFilters = application.isContainer()
                 && (own.accessHashes().isEmpty() || (recorded.closesContainer() && !closesContainer));
         return entry.application.equals(candidate.name()) && !hasLostFilters;
+    }
+
+    private static boolean hasOlderConfig(Origin origin, Protection recorded) {
+        return origin.configMillis() != 0 && origin.configMillis() < recorded.configMillis();
+    }
+
+    /** The filters of a restored configuration file do not become new when a container is re-created. */
+    private static boolean inheritsOlderFilters(Origin origin, Protection recorded) {
+        return hasOlderConfig(origin, recorded) && !origin.protectedBy().isEmpty();
     }
 
     /**
@@ -209,6 +223,25 @@ final class Guards {
         return Optional.empty();
     }
 
+    /** Returns the guards that hold a candidate back, but could take a later time for the operator's consent. */
+    List<OutdatedDefinition> outdated(Candidate candidate) {
+        List<OutdatedDefinition> found = new ArrayList<>();
+        for (Route route : candidate.routes()) {
+            for (Entry entry : affectedBy(route)) {
+                entry.protections.stream()
+                        .filter(required -> !satisfies(candidate, entry, required))
+                        .filter(required -> required.source()
+                                        .equals(candidate.definition().identity())
+                                || (required.timeMillis()
+                                                >= candidate.definition().timeMillis()
+                                        && restrictsEveryRequest(candidate)))
+                        .forEach(required -> found.add(new OutdatedDefinition(
+                                candidate.definition(), policy.claims().tls().url(route), required)));
+            }
+        }
+        return found;
+    }
+
     private boolean satisfies(Candidate candidate, Entry entry, Protection required) {
         return candidate.protections().stream()
                         .anyMatch(offered ->
@@ -219,10 +252,13 @@ final class Guards {
     private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
         boolean later = offered.timeMillis() > required.timeMillis();
         boolean sameSource = offered.source().equals(required.source());
-        // An older state that has every filter withdraws nothing. An old container, however, may merely have restarted.
+        // An older state that admits nobody else withdraws nothing. An old container, however, may merely have
+        // restarted.
         boolean mayBeRestored = required.layer() == Layer.OVERRIDE
                 || !(candidate.application().isContainer() || candidate.source().isAbsent());
-        if (sameSource && mayBeRestored && offered.includes(required)) {
+        boolean admitsNoMore =
+                offered.includes(required) || Audience.admitNoMore(offered.audiences(), required.audiences());
+        if (sameSource && mayBeRestored && admitsNoMore) {
             return true;
         }
         if (sameSource && required.layer() == Layer.OVERRIDE) {
@@ -231,7 +267,9 @@ final class Guards {
         }
         // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
         // password of its override, only because it has always had an allow list.
-        boolean isNew = !(sameSource && required.includes(offered))
+        boolean isOutdated = required.includes(offered)
+                || inheritsOlderFilters(candidate.application().origin(), required);
+        boolean isNew = !(sameSource && isOutdated)
                 && entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
         return later
                 && ((sameSource && supersedes(candidate, entry, required))
@@ -306,10 +344,12 @@ final class Guards {
         }
         List<Protection> all = new ArrayList<>(entry.protections);
         all.removeIf(known -> first.protections().stream()
+                .map(current -> toRecord(current, entry))
                 .noneMatch(current ->
                         current.layer() == known.layer() && current.hash().equals(known.hash())));
         List<Protection> serving = application.members().stream()
                 .flatMap(member -> member.protections().stream())
+                .map(current -> toRecord(current, entry))
                 .toList();
         if (!all.containsAll(serving)) {
             // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
@@ -324,6 +364,37 @@ final class Guards {
             entry.application = first.name();
             entry.protections = all;
         }
+    }
+
+    /**
+     * Keeps an older state of a source from turning its guard's time back, which would let any state in between lift the
+     * guard. An older override changes nothing, because another load balancer may serve the newer one.
+     */
+    private static Protection toRecord(Protection served, Entry entry) {
+        for (Protection known : entry.protections) {
+            if (known.source().equals(served.source())) {
+                boolean stays = known.timeMillis() > served.timeMillis()
+                        && (served.layer() == Layer.OVERRIDE || served.hash().equals(known.hash()));
+                return stays ? known : served.noOlderThan(known);
+            }
+        }
+        return served;
+    }
+
+    /** Returns how to accept a candidate's file if it is older than the route's guard, or else an empty string. */
+    String adviceOnAge(Candidate candidate, Route route) {
+        Definition definition = candidate.definition();
+        Origin origin = candidate.application().origin();
+        boolean needsReload =
+                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
+        boolean isOlder = affectedBy(route).stream()
+                .anyMatch(entry -> entry.protections.stream()
+                        .anyMatch(required -> required.source().equals(definition.identity())
+                                && required.timeMillis() > definition.timeMillis()
+                                && !satisfies(candidate, entry, required)));
+        return isOlder && (needsReload || origin.kind() == Origin.Kind.FILE)
+                ? ProtectionText.olderFile(origin.id(), candidate.source().machine(), needsReload)
+                : "";
     }
 
     /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */

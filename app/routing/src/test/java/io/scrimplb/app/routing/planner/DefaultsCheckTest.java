@@ -18,8 +18,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which changes withdraw the access filters for all applications, especially with a second load balancer. */
 class DefaultsCheckTest {
@@ -72,6 +75,53 @@ class DefaultsCheckTest {
         assertThat(servesWithFile("b", OTHER_ALLOW, 6)).isTrue();
     }
 
+    private static String networks(int count) {
+        return LongStream.range(0, count)
+                .mapToObj(i -> "\"10.0." + i + ".1\"")
+                .collect(Collectors.joining(",", "{\"allow\": [", "]}"));
+    }
+
+    @Test
+    void anOlderFileServesOnlyIfItAdmitsNobodyElse() {
+        servesWithFile("a", networks(101), 9);
+        assertThat(servesWithFile("a", networks(100), 5)).isTrue();
+        assertThat(servesWithFile("a", networks(1), 4)).isTrue();
+
+        assertThat(servesWithFile("a", OPEN, 7)).isFalse();
+        assertThat(servesWithFile("a", networks(2), 3)).isFalse();
+        assertThat(check().error().toString()).contains("older than the one that was served", "'touch a'");
+        assertThat(servesWithFile("a", networks(2), 10)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            'allow': ['::1', '::2']                              | 'allow': '::1', 'when': {'paths': '/a'}     | false
+            'allow': ['::1', '::2'], 'when': {'paths': '/a'}     | 'allow': '::1', 'when': {'paths': '/a'}     | true
+            'allow': ['::1', '::2']                              | 'deny': '::1'                               | false
+            'deny': ['::1', '::2']                               | 'deny': '::1'                               | false
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x', 'emails': ['a@b.c']} | true
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'y', 'emails': ['a@b.c']} | false
+            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x'}                      | false
+            """)
+    void anOlderFilterNeedsTheSameKindAndCondition(String recorded, String older, boolean serves) {
+        servesWithFile("a", ("{'filters': [{" + recorded + "}]}").replace('\'', '"'), 2);
+
+        assertThat(servesWithFile("a", ("{'filters': [{" + older + "}]}").replace('\'', '"'), 1))
+                .isEqualTo(serves);
+    }
+
+    @Test
+    void reopeningSaysWhatThenHolds() {
+        servesWithFile("a", ALLOW, 5);
+        servesWithFile("a", OPEN, 3);
+        assertThat(check().reopening(NOW).orElseThrow().effect()).contains("become public");
+
+        servesWithFile("a", OTHER_ALLOW, 4);
+        assertThat(check().reopening(NOW).orElseThrow().effect())
+                .contains("Networks admitted: 198.51.100.0/24.")
+                .doesNotContain("public");
+    }
+
     @Test
     void aLostDocumentIsReplacedByANewOneButNotByAnEditOfTheFile() {
         servesWithFile("a", ALLOW, 1);
@@ -110,6 +160,21 @@ class DefaultsCheckTest {
         assertThat(serves()).isFalse();
         assertThat(servesWithDocument(ALLOW, 2)).isTrue();
         assertThat(servesWithDocument(OPEN, 3, 2L)).isTrue();
+    }
+
+    @Test
+    void anEditThatMissedTheFiltersAlsoClosesTheLoadBalancerWhereItWasMade() {
+        servesWithDocument(ALLOW, 2);
+        servesWithDocument(OPEN, 3);
+        continueOnASecondLoadBalancer();
+
+        assertThat(serves()).isFalse();
+        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), 1);
+        assertThat(serves()).as("although it was reopened earlier").isFalse();
+        assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
+        assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
+        own = check().reopening(NOW).orElseThrow().entry();
+        assertThat(serves()).isTrue();
     }
 
     @Test
