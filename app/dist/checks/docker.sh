@@ -136,7 +136,8 @@ check_docker_reboot() {
 
 address_of() { on host docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"; }
 status_of() { get --output /dev/null --write-out '%{http_code}' --header "Host: $1" "http://$public:8600/" 2>/dev/null || true; }
-reports() { [[ $(on host scrimp status || true) == *"$1"* ]]; }
+# reports APPLICATION TEXT
+reports() { [[ $(on host scrimp status "$1" | tee -a /dev/stderr) == *"$2"* ]]; }
 
 # A public container uses the network of a VPN client, whose address then goes to a private container.
 check_shared_network() {
@@ -144,7 +145,7 @@ check_shared_network() {
   quietly "${run[@]}" --name vpn hello /bin/busybox sleep 1d
   quietly "${run[@]}" --name torrent --network container:vpn --label scrimp.listen-port=8600 \
     --label scrimp.domains=torrent.test --label scrimp.queue-timeout=1s hello
-  await "the container in a shared network" reports torrent.test
+  await "the container in a shared network" reports torrent torrent.test
   await "its answer" prints 200 status_of torrent.test
   address=$(address_of vpn)
 
@@ -154,7 +155,7 @@ check_shared_network() {
   same "the address of the private container" "$address" "$(address_of vault)"
   await "the private container" prints 403 status_of vault.test
   same "the public domain without its network" 503 "$(status_of torrent.test)"
-  await "the reason in the status" reports "has lost the network of vpn"
+  await "the reason in the status" reports torrent "has lost the network of vpn"
 
   quietly on host docker start vpn
   quietly on host docker restart torrent
