@@ -131,9 +131,10 @@ check_taking_offline() {
 check_adding_machine() {
   browse press Machines
   browse press 'Add a machine'
-  await "the proposed domain" shows '[name=hosts]' cloud.example.com
+  # The CA has reached this domain. The other one has an uploaded certificate, as a site behind Cloudflare might.
+  await "the proposed domain" shows '[name=hosts]' nas.example.com
   browse press 'Show the command'
-  await "the invitation" shows '#add-machine' 'must be able to reach cloud.example.com:9999.'
+  await "the invitation" shows '#add-machine' 'must be able to reach nas.example.com:9999.'
   quietly type_on home "$(browser read '#docker-command')"
   await "the new machine" shows '#add-machine' 'home has joined'
   await "the container of the new machine" site_answers 'Hello 200' photos.example.com
