@@ -188,10 +188,19 @@ final class Intent {
     synchronized void unset(String source) {
         Lock removed = settings.remove(source);
         lost.remove(source);
-        if (!source.equals(CONSTRAINT)) {
+        if (source.equals(CONSTRAINT)) {
+            releaseSelfProtected();
+        } else {
             traces.removeIf(trace -> trace.lock().equals(removed));
             open(lock -> isFrom(lock, source));
         }
+    }
+
+    /** Without the constraint, a container that protects its whole route itself is served with only that protection. */
+    private void releaseSelfProtected() {
+        open(lock -> isFrom(lock, CONSTRAINT)
+                && !isDefined(lock)
+                && definition(lock.route()).flatMap(Definition::lock).filter(Lock::whole).isPresent());
     }
 
     /** Opens the locks that earlier definitions have left behind, and perhaps one that the load balancer cannot see now. */
@@ -224,6 +233,7 @@ final class Intent {
     synchronized void lose(String source) {
         if (settings.containsKey(source)) {
             lost.add(source);
+            releaseSelfProtected();
         }
     }
 
