@@ -256,9 +256,15 @@ public final class BalancerCore {
         return new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
     }
 
+    /** Records the guards first. Otherwise a route could be served, and the process stopped, without leaving one. */
     private void acceptClients() {
-        var unused = control.change(known -> known.setAccepting(true));
-        proxy.accept();
+        var unused = control.change(known -> {
+            try {
+                return known.setAccepting(true);
+            } finally {
+                proxy.accept();
+            }
+        });
     }
 
     private LeaseService createLeases(ClusterMark mark) {
