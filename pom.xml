@@ -684,6 +684,8 @@
             </dependencies>
             <configuration>
               <failWhenNoMutations>false</failWhenNoMutations>
+              <!-- It reads the manual, and PIT has another working directory than Surefire. -->
+              <excludedTestClasses>*.TreeTokenTest</excludedTestClasses>
               <parseSurefireArgLine>false</parseSurefireArgLine>
               <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
               <outputFormats>HTML,CSV</outputFormats>
