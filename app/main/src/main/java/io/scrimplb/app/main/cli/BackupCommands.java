@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.state.Backup;
+import io.scrimplb.app.platform.process.state.ChangedSecrets;
 import io.scrimplb.app.platform.process.state.Restoration;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -178,11 +179,18 @@ record BackupCommands(CommandContext context) {
                         ? Backup.read(System.in, "standard input")
                         : Backup.read(archive);
                 Restoration restoration = new Restoration(backup, StateDirectory.usual());
+                List<String> secrets = changedSecrets(restoration);
                 List<Path> kept = dryRun.getAsBoolean() ? List.of() : run(restoration);
                 context.out()
                         .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
                                 + backup.made().truncatedTo(ChronoUnit.SECONDS) + ":");
                 restoration.steps().forEach(step -> print(context.out(), step.target(), step.place()));
+                if (!secrets.isEmpty()) {
+                    context.out()
+                            .println("Warning: restoring undoes the change of these secrets. If an old value is"
+                                    + " compromised, change it again before you start Scrimp LB:");
+                    secrets.forEach(place -> context.out().println("  " + UntrustedText.printable(place)));
+                }
                 kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
                     context.out()
@@ -210,6 +218,19 @@ record BackupCommands(CommandContext context) {
                 FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
+    }
+
+    private static List<String> changedSecrets(Restoration restoration) {
+        List<String> places = new ArrayList<>();
+        for (Restoration.Step step : restoration.steps()) {
+            try {
+                places.addAll(ChangedSecrets.find(step, ContainedFile::openFile));
+            } catch (IOException e) {
+                // A damaged file is a reason to restore, and must not prevent it.
+                places.add("any in " + step.target() + ", which could not be compared: " + IoErrorText.text(e));
+            }
+        }
+        return places;
     }
 
     private static void print(PrintWriter report, Path path, Backup.Place place) {

@@ -62,6 +62,10 @@ final class CommandedBalancer implements AutoCloseable {
         start();
     }
 
+    int port() {
+        return port;
+    }
+
     int originPort() {
         return origin.getAddress().getPort();
     }

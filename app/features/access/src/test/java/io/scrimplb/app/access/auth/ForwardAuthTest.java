@@ -422,6 +422,8 @@ final class ForwardAuthTest {
         assertThat(site.get("other.example.com/").status()).isEqualTo(200);
         assertThat(site.get("auth.example.com/").status()).isEqualTo(503);
 
+        assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
+
         site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
                 .isEqualTo(503);
@@ -429,6 +431,18 @@ final class ForwardAuthTest {
 
         site.operator("provider", "*.example.com/", "");
         assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void theHostOfALoginOpensAsTheHintSays() throws Exception {
+        site.configure(logins("'url': 'http://10.0.0.5/verify', 'sign-in': 'https://auth.example.com/?rd={url}'"))
+                .limited("wide", "*.example.com/", "");
+        assertThat(site.problems()).anyMatch(line -> line.contains("Add auth.example.com to the domains"));
+
+        site.operator("provider", "auth.example.com/", "");
+
+        assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
+        assertThat(site.problems()).isEmpty();
     }
 
     @Test

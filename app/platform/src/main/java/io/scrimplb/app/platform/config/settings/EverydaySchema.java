@@ -74,7 +74,7 @@ public final class EverydaySchema {
     private static final Key<List<Map.Entry<String, String>>> HEADER_LINES = Key.of(
                     "header",
                     new ListType<>("\"NAME: VALUE\"", HEADER_LINE),
-                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\".")
+                    "Headers to set in all responses, such as \"X-Frame-Options: DENY\". Operators can read the values with 'scrimp show' and in the console.")
             .masked();
 
     static final EverydayKey PASSWORD = translated(
@@ -235,6 +235,13 @@ public final class EverydaySchema {
     /** Describes a filter as the everyday setting that is equivalent to it, if there is one. Secrets are masked. */
     static Optional<EffectiveValue> describe(SettingsLayer.Filter filter) {
         return describe(ConfigJson.toJson(filter.written()), filter.written().origin());
+    }
+
+    /** Masks all of a secret everyday setting. An operator sees a part of it, such as the values of most headers. */
+    public static EffectiveValue forViewer(EffectiveValue value) {
+        boolean secret = FilterSchema.EVERYDAY.stream()
+                .anyMatch(everyday -> everyday.key().secret() && everyday.name().equals(value.path()));
+        return secret ? new EffectiveValue(value.path(), QuotedText.MASK, value.origin()) : value;
     }
 
     /** Returns the everyday key that is equivalent to an entry of {@code filters}, if there is one. */
