@@ -666,7 +666,7 @@
       <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see app/docs/development/testing.md. -->
       <id>mutation</id>
       <properties>
-        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.planner.Admission,*.planner.Candidate,*.planner.ClaimPolicy,*.planner.Guards,*.planner.MergedApplication,*.planner.Planner,*.planner.RouteAssignment</targetClasses>
+        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.planner.Admission,*.planner.Candidate,*.planner.ClaimPolicy,*.planner.DefaultsCheck,*.planner.FileDefaults*,*.planner.Guard*,*.planner.MergedApplication,*.planner.Planner,*.planner.RouteAssignment</targetClasses>
         <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*.registry.*Test,*.planner.*Test</targetTests>
       </properties>
       <build>
@@ -686,6 +686,8 @@
               <failWhenNoMutations>false</failWhenNoMutations>
               <!-- It reads the manual, and PIT has another working directory than Surefire. -->
               <excludedTestClasses>*.TreeTokenTest</excludedTestClasses>
+              <!-- A mutant that survives runs every test that reaches it. -->
+              <excludedGroups>slow,floods</excludedGroups>
               <parseSurefireArgLine>false</parseSurefireArgLine>
               <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
               <outputFormats>HTML,CSV</outputFormats>
