@@ -145,4 +145,41 @@ class DefaultsCheckTest {
         assertThat(serves()).isFalse();
         assertThat(servesWithFile("a", OPEN, 1)).isTrue();
     }
+
+    @Test
+    void anotherFileOfTheSameAgeReplacesNothing() {
+        servesWithFile("a", ALLOW, 5);
+
+        assertThat(servesWithFile("b", OTHER_ALLOW, 5)).isFalse();
+    }
+
+    @Test
+    void aLaterFileWithOnlySomeOfTheLostFiltersServesOnlyOnceReopened() {
+        servesWithFile("a", "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}", 5);
+        assertThat(check().reopening(NOW)).isEmpty();
+
+        assertThat(servesWithFile("b", ALLOW, 6)).isFalse();
+
+        own = check().reopening(NOW).orElseThrow().entry();
+        assertThat(serves()).isTrue();
+    }
+
+    @Test
+    void aChangeOfTheDocumentDoesNotOverruleTheFileOfAPeer() {
+        servesWithFile("a", ALLOW, 1);
+        continueOnASecondLoadBalancer();
+
+        assertThat(servesWithDocument(OTHER_ALLOW, 2)).isFalse();
+    }
+
+    @Test
+    void newFiltersBindAPeerThatHasRemovedItsOwnEvenIfTheClockIsBehind() {
+        var peer = new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), 0);
+        table = List.of(peer);
+        servesWithFile("a", ALLOW, 1);
+        continueOnASecondLoadBalancer();
+        own = peer;
+
+        assertThat(serves()).isFalse();
+    }
 }

@@ -33,4 +33,10 @@ class FileDefaultsTest {
         assertThat(FileDefaults.binding(List.of(FIRST, entry("new disk", "lb1", 2)), "id2"))
                 .doesNotContain(FIRST);
     }
+
+    @Test
+    void ofTwoSimultaneousEntriesTheOneWithMoreRulesWins() {
+        assertThat(FileDefaults.OLDEST_FIRST.compare(entry("id1", "lb1", 1, "hash", "other"), FIRST))
+                .isPositive();
+    }
 }

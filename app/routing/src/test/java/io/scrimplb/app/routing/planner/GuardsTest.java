@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.registry.Definitions;
@@ -20,6 +21,7 @@ import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.Json;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -576,6 +578,19 @@ class GuardsTest {
         assertThat(cluster.problems()).anyMatch(line -> line.contains("already guards 10000"));
         assertThat(Definitions.answer(cluster.registry.spec(), "h0.test/admin")).isEqualTo("503");
         assertThat(reopen("lb", "h0.test")).isEqualTo("admin protected");
+    }
+
+    @Test
+    void anAddressOnAContainerNetworkIsUsedOnlyWhileItsMachineIsPresent() {
+        var endpoint = NamedEndpoint.of("admin", null)
+                .at("10.0.0.77", AddressRange.parse("10.0.0.0/24").orElseThrow());
+        Application application = container("admin", URL, OPEN, 1).at(3000, endpoint);
+        assertThat(run("one", application)).isEqualTo("admin open");
+
+        cluster.leave("one");
+
+        assertThat(answer()).isEqualTo("503");
+        assertThat(run("one", application)).isEqualTo("admin open");
     }
 
     @Test

@@ -5,11 +5,15 @@ import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.file;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.testing.Part;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -117,6 +121,23 @@ class ReopeningTest {
         assertThat(List.of(closed().get(0).effect(), reopen("lb", "a.test")))
                 .allSatisfy(text ->
                         assertThat(text).contains(users).contains("10.0.0.4").doesNotContain("anna", HASH));
+    }
+
+    @Test
+    void undoingAnAdditionMayReopenOnlyTheRoutesThatHadNoGuard() {
+        close("one", "guarded.test/", "reopened.test/");
+        reopen("lb", "reopened.test");
+        Application added =
+                file("shop", "new.test/", ALLOW, 20).withDomains(List.of("guarded.test", "reopened.test", "new.test"));
+        String definition = AnnouncementCodec.encode(new Announcement(0, null, List.of(added)))
+                .text();
+
+        var placement = cluster.registry.placement(
+                cluster.member("one"), new Inquiry(1, Inquiry.Question.ADDING, "shop", definition), port -> true);
+
+        assertThat(placement.orElseThrow().urls())
+                .map(url -> URI.create(url).getHost())
+                .containsExactlyInAnyOrder("reopened.test", "new.test");
     }
 
     @Test

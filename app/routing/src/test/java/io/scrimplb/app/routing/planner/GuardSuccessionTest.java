@@ -1,0 +1,258 @@
+package io.scrimplb.app.routing.planner;
+
+import static io.scrimplb.app.model.application.Origin.OuterSetting.CONFIGURATION_FILE;
+import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.OPEN;
+import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.container;
+import static io.scrimplb.app.routing.registry.Definitions.file;
+import static io.scrimplb.app.routing.registry.Definitions.stopped;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.routing.registry.Definitions;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TestCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Who may lift or replace a guard after its route has had several definitions. */
+class GuardSuccessionTest {
+
+    private static final String URL = "a.test/admin";
+    private static final String DENY = "{\"filters\": [{\"deny\": \"192.0.2.7\"}]}";
+    private static final String ALLOW_AND_DENY =
+            "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}";
+    private static final Application ADMIN = file("admin", URL, ALLOW, 10);
+
+    private final TestCluster cluster = new TestCluster().backend("web", file("site", "a.test/", OPEN, 1));
+
+    /** Announces a machine's applications, and returns the answer at the protected URL. */
+    private String run(String machine, Application... applications) {
+        cluster.backend(machine, applications);
+        return answer();
+    }
+
+    private String answer() {
+        return Definitions.answer(cluster.registry.spec(), URL);
+    }
+
+    private void serveAndRemove(String machine, Application application) {
+        assertThat(run(machine, application)).isEqualTo(application.name() + " protected");
+        run(machine);
+    }
+
+    private void loseSharedConfiguration() {
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
+    }
+
+    @Test
+    void aRouteThatIsProtectedAgainIsGuardedAgain() {
+        run("one", ADMIN);
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+
+        serveAndRemove("one", file("admin", URL, ALLOW, 12));
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    @Test
+    void aSourceThatWasReplacedNoLongerLiftsTheGuard() {
+        serveAndRemove("one", ADMIN);
+        serveAndRemove("two", file("successor", URL, ALLOW, 20));
+
+        assertThat(run("one", file("admin", URL, OPEN, 30))).isEqualTo("503");
+        run("one");
+        assertThat(run("two", file("successor", URL, OPEN, 30))).isEqualTo("successor open");
+    }
+
+    @Test
+    void aStandInDoesNotTakeOverTheGuardOfAStoppedContainer() {
+        Application admin = container("admin", URL, ALLOW, 10);
+        run("one", admin);
+        run("one", stopped(admin));
+        assertThat(run("two", file("notice", URL, OTHER_ALLOW, 20))).isEqualTo("notice protected");
+
+        assertThat(run("two", file("notice", URL, OPEN, 21))).isEqualTo("503");
+        assertThat(run("one", admin)).isEqualTo("admin protected");
+    }
+
+    @Test
+    void servingAnOlderCopyOfAFileDoesNotLetAnotherOldCopyLiftTheGuard() {
+        run("one", ADMIN);
+        assertThat(run("one", file("admin", URL, ALLOW, 8))).isEqualTo("admin protected");
+
+        assertThat(run("one", file("admin", URL, OPEN, 9))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+    }
+
+    @Test
+    void anEditOfAnOlderRevisionWithTheSameFiltersLiftsNothing() {
+        var ahead = new TestCluster();
+        ahead.pass(Duration.ofSeconds(1));
+        ahead.decide("applications", "admin", ALLOW);
+        ahead.backend("one", file("admin", URL, OPEN, 1)).registry.spec();
+        cluster.decide("applications", "admin", ALLOW);
+        cluster.registry.mergeGuards(ahead.guards);
+        cluster.pass(Duration.ofSeconds(2));
+
+        cluster.decide("applications", "admin", OPEN);
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    @Test
+    void editingAFileDoesNotLiftTheProtectionOfALostOverride() {
+        cluster.decide("applications", "admin", OTHER_ALLOW);
+        run("one", ADMIN);
+        loseSharedConfiguration();
+
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("503");
+    }
+
+    @Test
+    void growingToCoverAPathDoesNotLiftTheProtectionOfALostOverride() {
+        cluster.decide("applications", "admin", OTHER_ALLOW);
+        run("one", ADMIN);
+        loseSharedConfiguration();
+
+        assertThat(run("one", file("admin", "a.test/", OPEN, 11))).isEqualTo("503");
+    }
+
+    @Test
+    void onlyItsOwnSourceOpensAPathByGrowingToCoverIt() {
+        Application grown = file("admin", "a.test/", OPEN, 11);
+        serveAndRemove("one", ADMIN);
+
+        assertThat(run("two", grown)).isEqualTo("503");
+        run("two");
+
+        assertThat(run("one", grown)).isEqualTo("admin open");
+        assertThat(run("one")).isEqualTo("site open");
+    }
+
+    @Test
+    void aPathStaysGuardedWhileAProtectedApplicationCoversIt() {
+        run("one", ADMIN);
+        run("one", file("admin", "a.test/", ALLOW, 11));
+
+        assertThat(run("two", file("other", URL, OPEN, 20))).isEqualTo("503");
+    }
+
+    @Test
+    void otherFiltersOfTheSameAgeReplaceNothing() {
+        serveAndRemove("one", ADMIN);
+
+        assertThat(run("two", file("other", URL, OTHER_ALLOW, 10))).isEqualTo("503");
+        assertThat(run("two", file("other", URL, OTHER_ALLOW, 11))).isEqualTo("other protected");
+    }
+
+    @Test
+    void aFilterForAllApplicationsDoesNotHelpADenyListToReplaceAnAllowList() {
+        cluster.decide("defaults", "applications", OTHER_ALLOW);
+        serveAndRemove("one", ADMIN);
+
+        assertThat(run("two", file("other", URL, DENY, 20))).isEqualTo("503");
+    }
+
+    @Test
+    void anOlderContainerStaysOutEvenWithMoreFilters() {
+        run("one", container("admin", URL, ALLOW, 10));
+
+        assertThat(run("one", container("admin", URL, ALLOW_AND_DENY, 9))).isEqualTo("503");
+    }
+
+    @Test
+    void aLaterDefinitionDropsOneOfItsFiltersOnlyIfItHasSeenTheSettingThatAddedIt() {
+        Application before = file("admin", URL, ALLOW_AND_DENY, 10);
+        Application after = file("admin", URL, ALLOW, 11);
+        run("one", before.withOrigin(before.origin().withConsulted(CONFIGURATION_FILE, true)));
+
+        assertThat(run("one", after)).isEqualTo("503");
+        assertThat(run("one", after.withOrigin(after.origin().withConsulted(CONFIGURATION_FILE, false))))
+                .isEqualTo("admin protected");
+    }
+
+    @Test
+    void anOverrideThatIsSetWhileTheMachineIsAbsentIsGuarded() {
+        run("one", ADMIN);
+        cluster.leave("one");
+        cluster.decide("applications", "admin", OTHER_ALLOW);
+        assertThat(answer()).isEqualTo("admin protected");
+
+        loseSharedConfiguration();
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    @Test
+    void anOverrideThatProtectsAnOpenedRouteWhileTheMachineIsAbsentIsGuarded() {
+        run("one", ADMIN);
+        run("one", file("admin", URL, OPEN, 11));
+        cluster.leave("one");
+        cluster.decide("applications", "admin", ALLOW);
+        assertThat(answer()).isEqualTo("admin protected");
+
+        loseSharedConfiguration();
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    @Test
+    void theSavedDefinitionOfAnAbsentMachineDoesNotBringBackALiftedGuard() {
+        run("one", ADMIN);
+        Registry behind = cluster.restarted();
+        behind.restore(cluster.registry.backendsToSave());
+        run("one", file("admin", URL, OPEN, 11));
+        behind.mergeGuards(cluster.guards);
+        behind.onGuardsChanged(cluster.registry::mergeGuards);
+        run("one");
+
+        assertThat(Definitions.answer(behind.spec(), URL)).isEqualTo("admin protected");
+
+        assertThat(answer()).isEqualTo("site open");
+    }
+
+    @Test
+    void aGuardOnANamedPortFollowsItsRouteWhenThatPortRedirectsToHttps() {
+        run("one", ADMIN.withListenPort(80));
+        run("one");
+        var https = new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true, false);
+
+        cluster.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, https, Optional.empty())));
+
+        assertThat(cluster.routes()).containsExactly("443 a.test / site", "443 a.test /admin scrimp:closed");
+    }
+
+    @Test
+    void anApplicationThatHasMovedAwayNoLongerLiftsTheGuardOfItsSuccessor() {
+        run("one", ADMIN);
+        run("one", file("admin", "b.test/", ALLOW, 11));
+        serveAndRemove("two", file("successor", URL, OTHER_ALLOW, 20));
+
+        assertThat(run("one", file("admin", URL, OPEN, 30))).isEqualTo("503");
+    }
+
+    @Test
+    void protectionThatIsSetWhileAnApplicationSleepsIsGuarded() {
+        run("one", ADMIN.at(Application.NO_PORT, NamedEndpoint.of(Application.STOPPED, null)));
+
+        assertThat(run("one")).isEqualTo("503");
+    }
+
+    @Test
+    void aRouteThatIsServedCannotBeReopenedForARival() {
+        run("one", ADMIN);
+        run("two", file("other", URL, OPEN, 20));
+
+        assertThat(cluster.reopen("lb", URL).guards()).isEmpty();
+        assertThat(cluster.registry.status().closedRoutes()).isEmpty();
+    }
+}
