@@ -140,7 +140,7 @@ final class Guards {
 
     /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
     void liftFor(Candidate candidate) {
-        if (candidate.protections().stream().anyMatch(protection -> protection.layer() == Layer.DEFINITION)) {
+        if (protectsItself(candidate)) {
             return;
         }
         for (Route route : candidate.routes()) {
@@ -149,6 +149,10 @@ final class Guards {
                 entry.protections.removeIf(protection -> protection.layer() == Layer.DEFINITION);
             }
         }
+    }
+
+    private static boolean protectsItself(Candidate candidate) {
+        return candidate.protections().stream().anyMatch(protection -> protection.layer() == Layer.DEFINITION);
     }
 
     /** Returns whether the candidate is the present word of a source that set the guard, and may thus withdraw it. */
@@ -300,8 +304,8 @@ final class Guards {
         boolean wasLifted = !entry.stored.isEmpty()
                 && entry.stored.stream().allMatch(Guard::hasEnded)
                 && entry.application.equals(first.name());
-        if (wasLifted && first.source().isAbsent()) {
-            // Another load balancer has newer word from that source.
+        if (wasLifted && first.source().isAbsent() && protectsItself(first)) {
+            // Another load balancer has newer word from that source. An override does not depend on the source.
             return;
         }
         List<Protection> all = new ArrayList<>(entry.protections);
