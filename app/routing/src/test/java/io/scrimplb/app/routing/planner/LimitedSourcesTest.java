@@ -125,9 +125,9 @@ class LimitedSourcesTest {
     void theDomainOfTheConsoleIsReserved() {
         useDefaultPolicy(Optional.of("console.test"));
 
-        runLimited(file("shop", "a.test/", OPEN, 1).withDomains(List.of("a.test", "console.test")));
+        runLimited(file("shop", "a.test/api", OPEN, 1).withDomains(List.of("a.test", "console.test")));
 
-        assertThat(cluster.routes()).filteredOn(route -> route.endsWith("shop")).containsExactly("8080 a.test / shop");
+        assertThat(cluster.routes()).filteredOn(route -> route.endsWith("shop")).containsExactly("8080 a.test /api shop");
     }
 
     private void useDefaultPolicy(Optional<String> consoleDomain) {
