@@ -22,6 +22,7 @@ import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.ServerCertificate;
@@ -35,6 +36,7 @@ import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -655,6 +657,12 @@ public final class ProxyEngine implements ProxyServer {
         @Override
         public Collection<UpstreamCondition> conditions() {
             return compiled.conditions(loops.nanoTime());
+        }
+
+        @Override
+        public Map<String, ResourceUse> resourceUse(String application) {
+            Upstream upstream = context.snapshot().upstreams().get(application);
+            return upstream == null ? Map.of() : upstream.resourceUse(loops.nanoTime());
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.upstream;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
+import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Liveness;
@@ -17,10 +18,12 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.EndpointTls;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -235,6 +238,21 @@ public record Upstream(
             }
         }
         return false;
+    }
+
+    /** See {@link io.scrimplb.proxy.telemetry.TrafficCounters#resourceUse}. */
+    public Map<String, ResourceUse> resourceUse(long nowNanos) {
+        BalancePolicy policy = spec.policy() instanceof BalancePolicy.Sticky sticky ? sticky.first() : spec.policy();
+        if (!(policy instanceof BalancePolicy.DominantResource)) {
+            return Map.of();
+        }
+        Map<String, ResourceUse> uses = new HashMap<>();
+        for (Endpoint endpoint : endpoints) {
+            EndpointState known = endpoint.state();
+            known.resourceUse(nowNanos)
+                    .ifPresent(use -> uses.put(known.counters().backend(), use));
+        }
+        return uses;
     }
 
     /** Returns the current state of the queue and of each endpoint. */

@@ -408,6 +408,21 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void showListsHowTheApplicationIsConnectedTo() throws Exception {
+        Files.writeString(apps.resolve("nas.yaml"), """
+                domains: nas.test
+                address: https://127.0.0.1:%d
+                backend-tls: {insecure: true}
+                proxy-protocol: v2
+                """.formatted(wiki));
+        await().until(() -> scrimp("show", "nas", "--all").contains("first-byte"));
+
+        assertThat(scrimp("show", "nas"))
+                .contains("protocol = https", "backend-tls.insecure = true", "proxy-protocol = v2")
+                .doesNotContain("backend-tls.ca", "hsts");
+    }
+
+    @Test
     void showAnswersAMistakeInAFileWithTheRightForm() throws Exception {
         for (var mistake : Map.of(
                         "domains: *.i.test",
@@ -463,6 +478,35 @@ class ApplicationCommandsTest {
 
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(engine.requests()).contains("POST /containers/wiki-1/start");
+    }
+
+    @Test
+    void aRedirectSaysWhatItReplacesAndHowToUndoThat() throws Exception {
+        String undo = "scrimp add wiki --unset redirect";
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).doesNotContain("redirect");
+
+        assertThat(scrimp("add", "wiki", "--redirect", "https://example.com")).contains("gets no requests", undo);
+        assertThat(scrimp("add", "wiki", "--redirect", "https://example.org"))
+                .contains("it replaces the redirect to https://example.com");
+        assertThat(scrimp("add", "wiki=" + wiki)).contains(undo);
+
+        assertThat(scrimp("add", "wiki", "--unset", "redirect"))
+                .startsWith("0 ")
+                .doesNotContain(undo);
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
+    void aRedirectDoesNotReplaceTheApplicationOfAnotherMachine() throws Exception {
+        Path theirs = Files.createDirectory(directory.resolve("theirs"));
+        Files.writeString(theirs.resolve("wiki.yaml"), "{port: " + wiki + ", domains: a.test, paths: /wiki}");
+        backend("application-config-dir: " + theirs);
+        await().until(() -> get("/wiki").equals("wiki"));
+
+        assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
+                .startsWith("1 ")
+                .contains("wiki already serves");
+        assertThat(get("/wiki")).isEqualTo("wiki");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
@@ -81,6 +82,7 @@ final class RouteAssignment {
             Map<Obstacle, List<Route>> lost = new LinkedHashMap<>();
             for (Route route : first.routes()) {
                 Optional<Obstacle> obstacle = reservation(route)
+                        .or(() -> entryBefore(first, route))
                         .or(() -> rival(route))
                         .or(() -> login(application, route))
                         .or(() -> guard(first, route));
@@ -168,6 +170,19 @@ final class RouteAssignment {
         InetAddress own = policy.forwarding().listenAddress();
         InetAddress other = server.getAddress();
         return server.getPort() == port && (own.isAnyLocalAddress() || other.isAnyLocalAddress() || own.equals(other));
+    }
+
+    /** Returns the operator's entry that keeps a route from a container. It is often left over after the container has moved. */
+    private Optional<Obstacle> entryBefore(Candidate candidate, Route route) {
+        MergedApplication holder = served.get(route);
+        if (holder == null || !candidate.application().isContainer()) {
+            return Optional.empty();
+        }
+        return holder.first()
+                .definition()
+                .removalAdvice()
+                .map(removal -> RegistryProblem.ROUTE_TAKEN_BY_ENTRY.obstacle(
+                        arg("holder", holder.name()), arg("removal", removal)));
     }
 
     /** Returns which earlier application has the route, or uses its port or host for another protocol. */
@@ -337,6 +352,16 @@ final class RouteAssignment {
         }
         hosts.add(Claims.ANY_DOMAIN);
         return hosts;
+    }
+
+    /** Returns the files and documents among the candidates that are older than their guards. */
+    List<OutdatedDefinition> outdated(List<Candidate> candidates) {
+        Set<Origin.Kind> editable = Set.of(Origin.Kind.FILE, Origin.Kind.DOCUMENT);
+        return candidates.stream()
+                .filter(candidate ->
+                        editable.contains(candidate.application().origin().kind()))
+                .flatMap(candidate -> guards.outdated(candidate).stream())
+                .toList();
     }
 
     /**

@@ -229,6 +229,21 @@ public final class ContainerWatcher implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns the names of the containers to which this process has no network route. */
+    public Set<String> unreachableContainers() {
+        ContainerNetworks networks = networks();
+        List<Container> all = containers;
+        return all.stream()
+                .filter(container -> !networks.reaches(container, all))
+                .map(Container::name)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the network that applications should join, or empty if this process is not in a container. */
+    public Optional<String> applicationNetwork() {
+        return networks().ownNetwork(containers).map(Container.Network::name);
+    }
+
     /**
      * Returns the name of the only other container that a host stands for. Returns empty while the engine is away.
      *
