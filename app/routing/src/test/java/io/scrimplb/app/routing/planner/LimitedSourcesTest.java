@@ -127,7 +127,9 @@ class LimitedSourcesTest {
 
         runLimited(file("shop", "a.test/api", OPEN, 1).withDomains(List.of("a.test", "console.test")));
 
-        assertThat(cluster.routes()).filteredOn(route -> route.endsWith("shop")).containsExactly("8080 a.test /api shop");
+        assertThat(cluster.routes())
+                .filteredOn(route -> route.endsWith("shop"))
+                .containsExactly("8080 a.test /api shop");
     }
 
     private void useDefaultPolicy(Optional<String> consoleDomain) {
