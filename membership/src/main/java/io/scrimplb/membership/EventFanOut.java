@@ -3,12 +3,17 @@ package io.scrimplb.membership;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Forwards each event to several listeners in order. A failing listener does not affect the others.
- *
- * @param runner runs each call and logs any exception
- */
-public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> runner) implements MembershipEvents {
+/** Forwards each event to several listeners in order. A failing listener does not affect the others. */
+public final class EventFanOut implements MembershipEvents {
+    private final List<MembershipEvents> listeners;
+    private final Consumer<Runnable> runner;
+
+    /** @param runner runs each call and logs any exception */
+    public EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> runner) {
+        this.listeners = listeners;
+        this.runner = runner;
+    }
+
     private void broadcast(Consumer<MembershipEvents> event) {
         listeners.forEach(listener -> runner.accept(() -> event.accept(listener)));
     }

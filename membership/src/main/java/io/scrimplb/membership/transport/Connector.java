@@ -12,11 +12,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens TCP connections to other members and accepts their connections. Runs on the event loop. */
-record Connector(EventLoop loop, Connections connections, ConnectionFactory factory, LongSupplier clock) {
+final class Connector {
     private static final int CONNECT_MILLIS = 3_000;
 
     /** A connection attempt that takes at least a second to fail can be retried without further delay. */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final EventLoop loop;
+    private final Connections connections;
+    private final ConnectionFactory factory;
+    private final LongSupplier clock;
+
+    Connector(EventLoop loop, Connections connections, ConnectionFactory factory, LongSupplier clock) {
+        this.loop = loop;
+        this.connections = connections;
+        this.factory = factory;
+        this.clock = clock;
+    }
 
     /**
      * Returns the open or pending connection to an address, starting a new attempt if necessary. Returns null during

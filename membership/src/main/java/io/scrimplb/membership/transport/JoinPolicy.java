@@ -9,12 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates this member's handshake messages, and decides which peers to accept and with which permissions. Immutable.
- *
- * @param cluster the cluster name
- * @param versions the protocol versions that this program supports
- * @param self the local member
  */
-record JoinPolicy(String cluster, ProtocolVersions versions, ControlMessage.Self self, Clock clock) {
+final class JoinPolicy {
     /** Clock skew that is tolerated when checking token expiry. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(30);
 
@@ -28,6 +24,23 @@ record JoinPolicy(String cluster, ProtocolVersions versions, ControlMessage.Self
         static Decision refuse(RefusalReason refusal, String detail) {
             return new Decision(refusal, detail, Grant.FULL);
         }
+    }
+
+    private final String cluster;
+    private final ProtocolVersions versions;
+    private final ControlMessage.Self self;
+    private final Clock clock;
+
+    /**
+     * @param cluster the cluster name
+     * @param versions the protocol versions that this program supports
+     * @param self the local member
+     */
+    JoinPolicy(String cluster, ProtocolVersions versions, ControlMessage.Self self, Clock clock) {
+        this.cluster = cluster;
+        this.versions = versions;
+        this.self = self;
+        this.clock = clock;
     }
 
     /** Returns the first message to send on an outgoing connection. */

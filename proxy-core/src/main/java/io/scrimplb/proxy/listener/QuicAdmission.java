@@ -12,8 +12,17 @@ import java.net.InetAddress;
 import java.util.List;
 
 /** Applies the same limits to QUIC connections that {@link ConnectionInitializer} applies to TCP connections. */
-record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle listener)
-        implements Http3Port.Admission {
+final class QuicAdmission implements Http3Port.Admission {
+    private final ClientLimit clients;
+    private final ProxyContext context;
+    private final ListenerHandle listener;
+
+    private QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle listener) {
+        this.clients = clients;
+        this.context = context;
+        this.listener = listener;
+    }
+
     /**
      * Creates the HTTP/3 service for a listener. Keeping this code out of the calling class means that the JVM loads
      * the HTTP/3 classes only if a listener uses HTTP/3.

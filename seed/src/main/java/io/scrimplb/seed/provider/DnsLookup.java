@@ -22,12 +22,24 @@ import javax.naming.directory.InitialDirContext;
  * Looks up DNS records with the JDK's DNS client. For addresses it can also ask the operating system, which reads the
  * hosts file and applies search domains.
  */
-record DnsLookup(String servers, boolean askSystem, Duration initialTimeout, Duration systemTimeout) {
+final class DnsLookup {
     /** Timeout for the first attempt. The two retries wait 2 s and 4 s. */
     private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final String ATTEMPTS = "3";
     private static final Duration SYSTEM_TIMEOUT = Duration.ofSeconds(5);
+
+    private final String servers;
+    private final boolean askSystem;
+    private final Duration initialTimeout;
+    private final Duration systemTimeout;
+
+    private DnsLookup(String servers, boolean askSystem, Duration initialTimeout, Duration systemTimeout) {
+        this.servers = servers;
+        this.askSystem = askSystem;
+        this.initialTimeout = initialTimeout;
+        this.systemTimeout = systemTimeout;
+    }
 
     /** Returns a lookup that uses this machine's name servers and the operating system's resolver. */
     static DnsLookup system() {

@@ -18,11 +18,21 @@ import javax.naming.NamingException;
  * the A and AAAA records of NAME with the configured port. A NAME that starts with an underscore is taken as the
  * complete SRV name and has no such fallback.
  */
-record DnsSeedProvider(String name, int port, DnsLookup lookup) implements SeedProvider {
+final class DnsSeedProvider implements SeedProvider {
     private static final int MAX_RECORDS = 100;
 
     private static final int MAX_NAME_LENGTH = 253;
     private static final String SERVICE = "_scrimp._tcp.";
+
+    private final String name;
+    private final int port;
+    private final DnsLookup lookup;
+
+    DnsSeedProvider(String name, int port, DnsLookup lookup) {
+        this.name = name;
+        this.port = port;
+        this.lookup = lookup;
+    }
 
     /**
      * Creates the provider from the keys {@code name} and {@code port}. The port applies only to A and AAAA records.

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp certs ca} prints the root certificate on standard output, and the instructions on standard error. */
-record CaCommand(CommandContext context) {
+final class CaCommand {
     private static final String INSTRUCTIONS = """
             This root is valid only for local names, such as blog.localhost and nas.lan.
             Save it with 'scrimp certs ca > scrimp.crt', and trust it on each client:
@@ -28,6 +28,12 @@ record CaCommand(CommandContext context) {
               iOS              install it as a profile, then enable it under Certificate Trust Settings
               curl             curl --cacert scrimp.crt https://blog.localhost
             """;
+
+    private final CommandContext context;
+
+    CaCommand(CommandContext context) {
+        this.context = context;
+    }
 
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -9,12 +9,14 @@ import io.scrimplb.app.platform.admin.Resource;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/**
- * The admin API resource that lets operators renew a certificate. Thread-safe.
- *
- * @param automatic supplies the ACME service, or empty while automatic certificates are disabled
- */
-public record CertificateResources(Supplier<Optional<AcmeService>> automatic) {
+/** The admin API resource that lets operators renew a certificate. Thread-safe. */
+public final class CertificateResources {
+    private final Supplier<Optional<AcmeService>> automatic;
+
+    /** @param automatic supplies the ACME service, or empty while automatic certificates are disabled */
+    CertificateResources(Supplier<Optional<AcmeService>> automatic) {
+        this.automatic = automatic;
+    }
 
     public Resource resource() {
         return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, this::renew);

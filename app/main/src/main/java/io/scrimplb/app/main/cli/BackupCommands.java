@@ -43,7 +43,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
-record BackupCommands(CommandContext context) {
+final class BackupCommands {
     /** The Linux package's directory for configuration and environment files. */
     private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
 
@@ -53,6 +53,12 @@ record BackupCommands(CommandContext context) {
     private static final String BACKUP_IN_IMAGE =
             "(umask 077; " + Installation.pipedInContainer() + " backup - >new.zip && mv new.zip scrimp.zip)";
     private static final String RESTORE_IN_IMAGE = Installation.pipedInNewContainer() + " restore - <scrimp.zip";
+
+    private final CommandContext context;
+
+    BackupCommands(CommandContext context) {
+        this.context = context;
+    }
 
     CommandSpec backup() {
         CommandSpec spec = CommandSpecs.create(

@@ -26,7 +26,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Implements {@code scrimp config validate}, {@code show}, {@code schema} and {@code secret}. */
-record ConfigCommands(CommandContext context) {
+final class ConfigCommands {
+    private final CommandContext context;
+
+    ConfigCommands(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec validate() {
         CommandSpec spec = CommandSpecs.create(
                 "validate",

@@ -24,7 +24,13 @@ import picocli.CommandLine.Model.CommandSpec;
  * installed from a system package, {@code sudo scrimp lb} and {@code sudo scrimp backend} also use this command to make
  * their flags permanent.
  */
-record ConfigSetCommand(CommandContext context) {
+final class ConfigSetCommand {
+    private final CommandContext context;
+
+    ConfigSetCommand(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "set",

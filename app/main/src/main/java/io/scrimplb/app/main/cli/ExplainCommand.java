@@ -18,7 +18,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Implements {@code scrimp explain}, which shows how a request would be handled. */
-record ExplainCommand(CommandContext context) {
+final class ExplainCommand {
+    private final CommandContext context;
+
+    ExplainCommand(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "explain",

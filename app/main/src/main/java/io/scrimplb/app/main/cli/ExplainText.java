@@ -19,9 +19,15 @@ import java.util.List;
 import java.util.Locale;
 
 /** Formats the admin API's explain report for an 80-column terminal. */
-record ExplainText(PrintWriter out) {
+final class ExplainText {
     private static final int COLUMNS = 80;
     private static final int INDENT = 13;
+
+    private final PrintWriter out;
+
+    ExplainText(PrintWriter out) {
+        this.out = out;
+    }
 
     void print(ExplainReport report) {
         for (Request request : report.requests()) {

@@ -14,7 +14,13 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp healthcheck}, which checks whether the local process is ready. */
-record HealthcheckCommand(CommandContext context) {
+final class HealthcheckCommand {
+    private final CommandContext context;
+
+    HealthcheckCommand(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "healthcheck",

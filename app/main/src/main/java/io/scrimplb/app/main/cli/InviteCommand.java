@@ -25,7 +25,13 @@ import picocli.CommandLine.Model.OptionSpec;
  * Implements {@code scrimp invite}. The output is a command that the operator runs on a new machine to join the
  * cluster.
  */
-record InviteCommand(CommandContext context) {
+final class InviteCommand {
+    private final CommandContext context;
+
+    InviteCommand(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "invite",

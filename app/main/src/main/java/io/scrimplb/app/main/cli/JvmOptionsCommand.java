@@ -21,7 +21,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** Implements {@code scrimp jvm-options}, which prints the recommended JVM options for a role. */
-record JvmOptionsCommand(CommandContext context) {
+final class JvmOptionsCommand {
+    private final CommandContext context;
+
+    JvmOptionsCommand(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "jvm-options",

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** The commands that list and revoke access to the cluster. */
-record MemberCommands(CommandContext context) {
+final class MemberCommands {
     private static final String MACHINES = "/api/v1/machines";
 
     /**
@@ -36,6 +36,12 @@ record MemberCommands(CommandContext context) {
     private static final Duration ROTATION_WAIT = Duration.ofSeconds(9);
 
     private static final Duration POLL = Duration.ofMillis(250);
+
+    private final CommandContext context;
+
+    MemberCommands(CommandContext context) {
+        this.context = context;
+    }
 
     CommandSpec members() {
         CommandSpec spec = CommandSpecs.create(

@@ -18,7 +18,13 @@ import picocli.CommandLine.Model.CommandSpec;
  * The long-running commands, such as {@code scrimp lb} and {@code scrimp backend}. Each runs until it is stopped by a
  * signal.
  */
-record RoleCommands(CommandContext context) {
+final class RoleCommands {
+    private final CommandContext context;
+
+    RoleCommands(CommandContext context) {
+        this.context = context;
+    }
+
     CommandSpec lb() {
         CommandSpec spec = CommandSpecs.create(
                 "lb",

@@ -200,7 +200,10 @@ final class Intent {
     private void releaseSelfProtected() {
         open(lock -> isFrom(lock, CONSTRAINT)
                 && !isDefined(lock)
-                && definition(lock.route()).flatMap(Definition::lock).filter(Lock::whole).isPresent());
+                && definition(lock.route())
+                        .flatMap(Definition::lock)
+                        .filter(Lock::whole)
+                        .isPresent());
     }
 
     /** Opens the locks that earlier definitions have left behind, and perhaps one that the load balancer cannot see now. */

@@ -25,20 +25,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Authenticates, routes and authorizes an admin request as soon as its head has arrived.
- *
- * @param hostGuard checks the {@code Host} header; null to allow any host name
- * @param socket supplies the path of this process's Unix socket, if any
- * @param published whether the handler serves the console's public domain. If so, requests arrive through the proxy
- *     and may come from anywhere
- */
-record AdminHandler(
-        Authentication authentication,
-        @Nullable HostGuard hostGuard,
-        ResourceTable table,
-        Supplier<Optional<Path>> socket,
-        boolean published) {
+/** Authenticates, routes and authorizes an admin request as soon as its head has arrived. */
+final class AdminHandler {
     /** Maximum number of query parameters. Additional parameters are ignored. */
     private static final int MAX_PARAMETERS = 64;
 
@@ -71,6 +59,31 @@ record AdminHandler(
                 throw new RequestRefusedException(413, "the body is longer than " + maxBodyBytes + " bytes");
             }
         }
+    }
+
+    private final Authentication authentication;
+    private final @Nullable HostGuard hostGuard;
+    private final ResourceTable table;
+    private final Supplier<Optional<Path>> socket;
+    private final boolean published;
+
+    /**
+     * @param hostGuard checks the {@code Host} header; null to allow any host name
+     * @param socket supplies the path of this process's Unix socket, if any
+     * @param published whether the handler serves the console's public domain. If so, requests arrive through the proxy
+     *     and may come from anywhere
+     */
+    AdminHandler(
+            Authentication authentication,
+            @Nullable HostGuard hostGuard,
+            ResourceTable table,
+            Supplier<Optional<Path>> socket,
+            boolean published) {
+        this.authentication = authentication;
+        this.hostGuard = hostGuard;
+        this.table = table;
+        this.socket = socket;
+        this.published = published;
     }
 
     /**

@@ -12,13 +12,8 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Combines the admin pages common to all load balancers and backends with the resources specific to this process.
- *
- * @param workers generates pages that are too slow for the event loop
- * @param resourceWorkers runs resource handlers, which may block
- */
-record BuiltInPages(AdminSources sources, Executor workers, ResourceWorkers resourceWorkers) {
+/** Combines the admin pages common to all load balancers and backends with the resources specific to this process. */
+final class BuiltInPages {
     private static final Logger log = LoggerFactory.getLogger(BuiltInPages.class);
     /** The page served at {@code /} by a process without a console. */
     private static final String INDEX = """
@@ -32,6 +27,20 @@ record BuiltInPages(AdminSources sources, Executor workers, ResourceWorkers reso
         <li><a href="/api/v1/openapi.json">the API</a></li>
         </ul></body></html>
         """;
+
+    private final AdminSources sources;
+    private final Executor workers;
+    private final ResourceWorkers resourceWorkers;
+
+    /**
+     * @param workers generates pages that are too slow for the event loop
+     * @param resourceWorkers runs resource handlers, which may block
+     */
+    BuiltInPages(AdminSources sources, Executor workers, ResourceWorkers resourceWorkers) {
+        this.sources = sources;
+        this.workers = workers;
+        this.resourceWorkers = resourceWorkers;
+    }
 
     List<Page> all() {
         SharedPage metrics = shared("/metrics", "text/plain; version=0.0.4; charset=utf-8", sources.metrics());

@@ -18,8 +18,16 @@ import java.util.List;
 import java.util.Optional;
 
 /** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
-record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
+final class ConfigChanges {
     private record Preview(String message, List<JsonDiff> changes) {}
+
+    private final ConfigStore store;
+    private final ConfigurationRules rules;
+
+    ConfigChanges(ConfigStore store, ConfigurationRules rules) {
+        this.store = store;
+        this.rules = rules;
+    }
 
     /**
      * Returns the revision required by {@code If-Match}, or empty if the header is absent or {@code *}.

@@ -46,8 +46,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
-public record CredentialResources(
-        AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates) {
+public final class CredentialResources {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
@@ -127,6 +126,16 @@ public record CredentialResources(
             "allowed-domains",
             "allowed-listen-ports",
             "static-backends");
+
+    private final AccessControl access;
+    private final Supplier<LoadedConfig> loaded;
+    private final CertificateRegistry certificates;
+
+    public CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates) {
+        this.access = access;
+        this.loaded = loaded;
+        this.certificates = certificates;
+    }
 
     public List<Resource> resources() {
         return List.of(

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /** The admin resources for the log level. They affect only the process that receives the request. Thread-safe. */
-public record ProcessResources(LogLevel level) {
+public final class ProcessResources {
     private static final Logger log = LoggerFactory.getLogger(ProcessResources.class);
 
     private static final String LOG_LEVEL = "/api/v1/log-level";
@@ -48,6 +48,12 @@ public record ProcessResources(LogLevel level) {
      * @param until when the configured level will be restored
      */
     private record Current(Level level, Optional<Instant> until) {}
+
+    private final LogLevel level;
+
+    public ProcessResources(LogLevel level) {
+        this.level = level;
+    }
 
     public List<Resource> resources() {
         return List.of(

@@ -10,7 +10,13 @@ import java.util.Optional;
  * Prompts for a new password. Passwords are never accepted as arguments, because arguments are visible to other users
  * and in the shell history.
  */
-public record PasswordPrompt(CommandContext context) {
+public final class PasswordPrompt {
+    private final CommandContext context;
+
+    public PasswordPrompt(CommandContext context) {
+        this.context = context;
+    }
+
     /**
      * Reads a password and returns its bcrypt hash. At a terminal, the user must type the password twice. Otherwise,
      * one line is read from standard input.

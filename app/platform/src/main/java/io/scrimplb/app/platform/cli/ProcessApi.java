@@ -20,7 +20,7 @@ import java.util.Optional;
  * Gives a command access to the admin API of a running process. Errors are thrown as a {@link CommandFailure} with a
  * one-line message.
  */
-public record ProcessApi(AdminClient client) {
+public final class ProcessApi {
     public static final String APPLICATIONS = "/api/v1/applications";
 
     private static final int NOT_FOUND = 404;
@@ -28,6 +28,12 @@ public record ProcessApi(AdminClient client) {
     private static final Duration ANSWER = Duration.ofSeconds(5);
     /** Timeout for API calls that make a change. Such a call waits for replication to the other load balancers. */
     private static final Duration CHANGE = Duration.ofSeconds(20);
+
+    private final AdminClient client;
+
+    public ProcessApi(AdminClient client) {
+        this.client = client;
+    }
 
     /**
      * Finds the running process that a command should talk to, based on the configuration. If this machine runs both a

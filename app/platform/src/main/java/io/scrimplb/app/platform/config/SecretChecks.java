@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Value types and checks for cluster secrets and join tokens. Error messages never include any part of a secret or
  * token.
  */
-public record SecretChecks(ProblemList problems) {
+public final class SecretChecks {
     /**
      * Accepts any text as a secret. Its strength is checked later, because that check depends on {@code
      * allow-weak-secret}.
@@ -45,6 +45,12 @@ public record SecretChecks(ProblemList problems) {
             throw new BadValueException(bad.reason());
         }
     });
+
+    private final ProblemList problems;
+
+    public SecretChecks(ProblemList problems) {
+        this.problems = problems;
+    }
 
     /**
      * Checks the secrets and the join token of a configuration.

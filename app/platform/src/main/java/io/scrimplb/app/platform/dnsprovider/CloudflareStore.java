@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Manages DNS records through Cloudflare's API v4. See "DNS Records" and "Zones" at developers.cloudflare.com/api. */
-record CloudflareStore(JsonApi api) implements RecordListStore {
+final class CloudflareStore implements RecordListStore {
     /** The TTL value that means "automatic". Cloudflare requires it for proxied records. */
     private static final long AUTOMATIC = 1;
 
@@ -20,6 +20,17 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
             String content,
             long ttl,
             boolean proxied) {}
+
+    private final JsonApi api;
+
+    CloudflareStore(JsonApi api) {
+        this.api = api;
+    }
+
+    @Override
+    public JsonApi api() {
+        return api;
+    }
 
     @Override
     public long minTtlSeconds() {

@@ -8,8 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Runs the operator's program: {@code PROGRAM NAME A|AAAA TTL [ADDRESS...]}. */
-public record CommandStore(Path program, Duration timeout) implements RecordStore {
+public final class CommandStore implements RecordStore {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final Path program;
+    private final Duration timeout;
+
+    public CommandStore(Path program, Duration timeout) {
+        this.program = program;
+        this.timeout = timeout;
+    }
 
     public CommandStore(Path program) {
         this(program, TIMEOUT);

@@ -9,10 +9,21 @@ import java.util.List;
  * Manages DNS records through DigitalOcean's API v2. See {@code specification/resources/domains} in
  * github.com/digitalocean/openapi.
  */
-record DigitalOceanStore(JsonApi api) implements RecordListStore {
+final class DigitalOceanStore implements RecordListStore {
     @Json.EmptyIfMissing
     private record DomainRecord(
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long id, String type, String name, String data, long ttl) {}
+
+    private final JsonApi api;
+
+    DigitalOceanStore(JsonApi api) {
+        this.api = api;
+    }
+
+    @Override
+    public JsonApi api() {
+        return api;
+    }
 
     @Override
     public long minTtlSeconds() {

@@ -29,7 +29,7 @@ import org.xbill.DNS.Type;
 /**
  * The blocking DNS lookups needed for a DNS challenge. Names are in lower case and have no trailing dot. Thread-safe.
  */
-record DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
+final class DnsLookups {
     private static final int DNS_PORT = 53;
 
     /**
@@ -51,6 +51,14 @@ record DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
         ABSENT,
         /** The server is unreachable from this machine or is not authoritative for the zone. */
         NONE
+    }
+
+    private final Supplier<List<HostPort>> resolvers;
+    private final Transport transport;
+
+    DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
+        this.resolvers = resolvers;
+        this.transport = transport;
     }
 
     /**

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Manages DNS records through Hetzner's Cloud API, not the older API at dns.hetzner.com. Each change starts an
  * asynchronous action. See "Zone RRSets" and "Zone RRSet Actions" at docs.hetzner.cloud/reference/cloud.
  */
-record HetznerStore(JsonApi api) implements ProviderStore {
+final class HetznerStore implements ProviderStore {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int MAX_POLLS = 60;
 
@@ -27,6 +27,12 @@ record HetznerStore(JsonApi api) implements ProviderStore {
         RrSet(long ttl, List<Value> records) {
             this(records, null, null, ttl);
         }
+    }
+
+    private final JsonApi api;
+
+    HetznerStore(JsonApi api) {
+        this.api = api;
     }
 
     @Override

@@ -22,30 +22,54 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * Passes the control loop's results to the proxy and to other interested components.
- *
- * @param target applies a spec to the proxy and returns any problems
- * @param listens false if the proxy serves no clients and only runs health checks
- */
-record ProxyUpdater(
-        ProxyEngine proxy,
-        Function<ProxySpec, List<SpecProblem>> target,
-        List<BalancerExtension> extensions,
-        Metrics metrics,
-        MemberConditions conditions,
-        MissingCertificates missingCertificates,
-        SavedBackends savedBackends,
-        ClusterMembership cluster,
-        ClientGate gate,
-        TunnelLabels labels,
-        boolean listens)
-        implements ControlOutput {
+/** Passes the control loop's results to the proxy and to other interested components. */
+final class ProxyUpdater implements ControlOutput {
     /**
      * When a backend leaves the cluster, we try to connect to its applications to see whether they still run. This
      * timeout is long enough to survive one lost packet.
      */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
+
+    private final ProxyEngine proxy;
+    private final Function<ProxySpec, List<SpecProblem>> target;
+    private final List<BalancerExtension> extensions;
+    private final Metrics metrics;
+    private final MemberConditions conditions;
+    private final MissingCertificates missingCertificates;
+    private final SavedBackends savedBackends;
+    private final ClusterMembership cluster;
+    private final ClientGate gate;
+    private final TunnelLabels labels;
+    private final boolean listens;
+
+    /**
+     * @param target applies a spec to the proxy and returns any problems
+     * @param listens false if the proxy serves no clients and only runs health checks
+     */
+    ProxyUpdater(
+            ProxyEngine proxy,
+            Function<ProxySpec, List<SpecProblem>> target,
+            List<BalancerExtension> extensions,
+            Metrics metrics,
+            MemberConditions conditions,
+            MissingCertificates missingCertificates,
+            SavedBackends savedBackends,
+            ClusterMembership cluster,
+            ClientGate gate,
+            TunnelLabels labels,
+            boolean listens) {
+        this.proxy = proxy;
+        this.target = target;
+        this.extensions = extensions;
+        this.metrics = metrics;
+        this.conditions = conditions;
+        this.missingCertificates = missingCertificates;
+        this.savedBackends = savedBackends;
+        this.cluster = cluster;
+        this.gate = gate;
+        this.labels = labels;
+        this.listens = listens;
+    }
 
     @Override
     public List<SpecProblem> apply(ProxySpec spec) {

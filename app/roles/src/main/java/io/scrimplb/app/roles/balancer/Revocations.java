@@ -14,7 +14,18 @@ import java.util.function.Predicate;
  * Enforces credential revocations by removing the affected routes and leases and aborting their requests. The
  * membership layer closes the cluster connections and tunnels. Thread-safe.
  */
-record Revocations(Predicate<MemberFacts> admitted, ControlLoop control, LeaseService leases, ProxyEngine proxy) {
+final class Revocations {
+    private final Predicate<MemberFacts> admitted;
+    private final ControlLoop control;
+    private final LeaseService leases;
+    private final ProxyEngine proxy;
+
+    Revocations(Predicate<MemberFacts> admitted, ControlLoop control, LeaseService leases, ProxyEngine proxy) {
+        this.admitted = admitted;
+        this.control = control;
+        this.leases = leases;
+        this.proxy = proxy;
+    }
 
     /**
      * Enables credential checks in the registry and the lease service. Call this before the control loop starts, so

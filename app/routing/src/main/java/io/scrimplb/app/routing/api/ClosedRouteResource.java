@@ -14,13 +14,21 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Lists the closed routes in the API and in {@code scrimp doctor}. They are problems only if they hold somebody back. */
-public record ClosedRouteResource(Supplier<List<ClosedRoute>> routes) implements Feature {
+/**
+ * Lists the closed routes in the API and in {@code scrimp doctor}. They are problems only if they hold somebody back.
+ */
+public final class ClosedRouteResource implements Feature {
 
     public static final String PATH = "/api/v1/closed-routes";
 
     /** The closed routes, sorted by port, host and path. */
     public record Listing(List<ClosedRoute> routes) {}
+
+    private final Supplier<List<ClosedRoute>> routes;
+
+    public ClosedRouteResource(Supplier<List<ClosedRoute>> routes) {
+        this.routes = routes;
+    }
 
     @Override
     public void open(FeatureContext context) {

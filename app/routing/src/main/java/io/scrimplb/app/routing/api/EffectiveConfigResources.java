@@ -33,16 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@code /api/v1/effective-config} and {@code /api/v1/definitions}, which list the settings and applications
  * in use and where each is defined. Thread-safe.
- *
- * @param loaded the configuration from the file, the environment and the flags
- * @param shared the configuration set through the admin API
- * @param own takes the name of a local application and returns the location of its definition
  */
-public record EffectiveConfigResources(
-        Supplier<LoadedConfig> loaded,
-        Supplier<SharedConfig> shared,
-        Supplier<RegistryStatus> known,
-        Function<String, Optional<ValueOrigin>> own) {
+public final class EffectiveConfigResources {
     public static final String PATH = "/api/v1/effective-config";
     public static final String DEFINITIONS = "/api/v1/definitions";
 
@@ -98,6 +90,27 @@ public record EffectiveConfigResources(
 
     /** Maximum number of routes, and of endpoints, listed in a definition. */
     private static final int MAX_LISTED = 20;
+
+    private final Supplier<LoadedConfig> loaded;
+    private final Supplier<SharedConfig> shared;
+    private final Supplier<RegistryStatus> known;
+    private final Function<String, Optional<ValueOrigin>> own;
+
+    /**
+     * @param loaded the configuration from the file, the environment and the flags
+     * @param shared the configuration set through the admin API
+     * @param own takes the name of a local application and returns the location of its definition
+     */
+    public EffectiveConfigResources(
+            Supplier<LoadedConfig> loaded,
+            Supplier<SharedConfig> shared,
+            Supplier<RegistryStatus> known,
+            Function<String, Optional<ValueOrigin>> own) {
+        this.loaded = loaded;
+        this.shared = shared;
+        this.known = known;
+        this.own = own;
+    }
 
     public List<Resource> resources() {
         return List.of(

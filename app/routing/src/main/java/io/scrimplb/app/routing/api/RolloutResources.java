@@ -23,8 +23,14 @@ import java.util.concurrent.TimeoutException;
  * Implements {@code POST /api/v1/applications/NAME/ACTION?version=…}, which lets operators control the rollout of an
  * application's versions. Thread-safe.
  */
-public record RolloutResources(RolloutService rollouts) {
+public final class RolloutResources {
     private static final Duration WAIT = Duration.ofSeconds(10);
+
+    private final RolloutService rollouts;
+
+    public RolloutResources(RolloutService rollouts) {
+        this.rollouts = rollouts;
+    }
 
     public List<Resource> resources() {
         return Arrays.stream(RolloutAction.values())

@@ -3,13 +3,28 @@ package io.scrimplb.app.routing.condition;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Drains the applications of this backend on request. Thread-safe.
- *
- * @param reports sends drain requests to the load balancers
- * @param tracker collects the load balancers' responses
- */
-public record DrainControl(ConditionReports reports, DrainTracker tracker) {
+/** Drains the applications of this backend on request. Thread-safe. */
+public final class DrainControl {
+    private final ConditionReports reports;
+    private final DrainTracker tracker;
+
+    /**
+     * @param reports sends drain requests to the load balancers
+     * @param tracker collects the load balancers' responses
+     */
+    public DrainControl(ConditionReports reports, DrainTracker tracker) {
+        this.reports = reports;
+        this.tracker = tracker;
+    }
+
+    public ConditionReports reports() {
+        return reports;
+    }
+
+    public DrainTracker tracker() {
+        return tracker;
+    }
+
     /** Returns the names of the applications that this backend announces. */
     public Set<String> applications() {
         return reports.applications();

@@ -25,10 +25,20 @@ import java.util.stream.Stream;
  * Resolves the login service of each {@code auth} filter, and decides which credentials to remove from each
  * application's requests. A backend that is limited to domains or ports gets no session or password of a login service,
  * because these also open other domains and the console.
- *
- * @param hosts the hosts on which the application has routes
  */
-record AuthBinding(List<LoginConfig> logins, MergedApplication application, Set<String> hosts, Findings findings) {
+final class AuthBinding {
+    private final List<LoginConfig> logins;
+    private final MergedApplication application;
+    private final Set<String> hosts;
+    private final Findings findings;
+
+    /** @param hosts the hosts on which the application has routes */
+    AuthBinding(List<LoginConfig> logins, MergedApplication application, Set<String> hosts, Findings findings) {
+        this.logins = logins;
+        this.application = application;
+        this.hosts = hosts;
+        this.findings = findings;
+    }
 
     UpstreamSpec bind(UpstreamSpec upstream) {
         return guarded(withServices(withoutPasswordConflicts(upstream)));

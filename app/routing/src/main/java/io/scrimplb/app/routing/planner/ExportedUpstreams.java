@@ -19,7 +19,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Determines what this load balancer announces to its parents. Only the routes that it serves are announced. */
-record ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstreams upstreams) {
+final class ExportedUpstreams {
+    private final RegistryPolicy policy;
+    private final RouteAssignment routes;
+    private final Upstreams upstreams;
+
+    ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstreams upstreams) {
+        this.policy = policy;
+        this.routes = routes;
+        this.upstreams = upstreams;
+    }
 
     ExportedUpstream of(MergedApplication application, UpstreamSpec upstream) {
         Candidate first = application.first();

@@ -36,12 +36,24 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
-public record InquiryAnswer(Plan plan, Source requester) {
+public final class InquiryAnswer {
 
     /** Maximum number of routes that are listed for a pattern. That many URLs of 80 characters fit into one answer. */
     private static final int MAX_LISTED = 100;
 
     private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPORT_CHARS - 1) + "}(?= |$)|\\S+");
+
+    private final Plan plan;
+    private final Source requester;
+
+    public InquiryAnswer(Plan plan, Source requester) {
+        this.plan = plan;
+        this.requester = requester;
+    }
+
+    public Source requester() {
+        return requester;
+    }
 
     /**
      * Returns why an application cannot be added, or an empty list.

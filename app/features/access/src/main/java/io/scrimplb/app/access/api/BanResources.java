@@ -22,12 +22,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * Lists bans, and lets operators ban and unban. Thread-safe.
- *
- * @param timeout how long a request waits for its change
- */
-public record BanResources(Bans bans, Duration timeout) {
+/** Lists bans, and lets operators ban and unban. Thread-safe. */
+public final class BanResources {
     /** Maximum number of addresses per request. */
     public static final int MAX_ADDRESSES = 4_000;
 
@@ -35,6 +31,15 @@ public record BanResources(Bans bans, Duration timeout) {
     private static final int MAX_PAGE = 1_000;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    private final Bans bans;
+    private final Duration timeout;
+
+    /** @param timeout how long a request waits for its change */
+    public BanResources(Bans bans, Duration timeout) {
+        this.bans = bans;
+        this.timeout = timeout;
+    }
 
     public BanResources(Bans bans) {
         this(bans, TIMEOUT);

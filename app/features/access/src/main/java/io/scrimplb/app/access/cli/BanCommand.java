@@ -33,10 +33,16 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Implements {@code scrimp ban}, which bans clients, lifts bans and lists them. */
-public record BanCommand(CommandContext context) {
+public final class BanCommand {
     static final String BANS = "/api/v1/bans";
 
     private static final String ROW = "%-24s  %-9s  %-20s  %s%n";
+
+    private final CommandContext context;
+
+    public BanCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -16,7 +16,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Implements {@code scrimp console}, which prints a login link for the console. */
-public record ConsoleCommand(CommandContext context) {
+public final class ConsoleCommand {
+    private final CommandContext context;
+
+    public ConsoleCommand(CommandContext context) {
+        this.context = context;
+    }
+
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "console",

@@ -12,7 +12,12 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * Implements {@code scrimp hash-password}. The password is not accepted as an argument, because it would be visible to
  * other users and in the shell history.
  */
-public record HashPasswordCommand(CommandContext context) {
+public final class HashPasswordCommand {
+    private final CommandContext context;
+
+    public HashPasswordCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

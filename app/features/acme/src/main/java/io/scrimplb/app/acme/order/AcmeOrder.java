@@ -33,16 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs one ACME order to completion (RFC 8555, 7.4), either from the start or from where another load balancer left
  * off. May block for minutes. An interrupt stops the order, which can be resumed later.
- *
- * @param record the history of earlier certificate orders for {@code host}
- * @param predecessor the certificate being renewed, or empty if there is none
  */
-record AcmeOrder(
-        OrderContext context,
-        String host,
-        HostRecord record,
-        PendingKeys keys,
-        Optional<IssuedCertificate> predecessor) {
+final class AcmeOrder {
     private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
 
     /**
@@ -96,6 +88,29 @@ record AcmeOrder(
         void keepOnly(Set<String> hosts) {
             keys.keySet().retainAll(hosts);
         }
+    }
+
+    private final OrderContext context;
+    private final String host;
+    private final HostRecord record;
+    private final PendingKeys keys;
+    private final Optional<IssuedCertificate> predecessor;
+
+    /**
+     * @param record the history of earlier certificate orders for {@code host}
+     * @param predecessor the certificate being renewed, or empty if there is none
+     */
+    AcmeOrder(
+            OrderContext context,
+            String host,
+            HostRecord record,
+            PendingKeys keys,
+            Optional<IssuedCertificate> predecessor) {
+        this.context = context;
+        this.host = host;
+        this.record = record;
+        this.keys = keys;
+        this.predecessor = predecessor;
     }
 
     /**

@@ -24,8 +24,7 @@ import org.slf4j.LoggerFactory;
  * Exposes the ACME state for replication: certificates, the account and the order history. Private keys are always
  * encrypted for the receiving peer with {@link SealedBox}. Confined to the event thread.
  */
-record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
-        implements TableStorage<CertificateTable.Entry> {
+final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     /**
      * The kinds of data that load balancers copy from each other, in the order of transfer.
      *
@@ -64,6 +63,16 @@ record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
     private static final Logger log = LoggerFactory.getLogger(CertificateTable.class);
     private static final Codec<OrderLedger.Part> LEDGER = new Codec<>(Json::text, OrderLedger.Part::fromJson);
     private static final String ACCOUNT_CONTEXT = "account";
+
+    private final AcmeState state;
+    private final SealedBox box;
+    private final Runnable onChange;
+
+    CertificateTable(AcmeState state, SealedBox box, Runnable onChange) {
+        this.state = state;
+        this.box = box;
+        this.onChange = onChange;
+    }
 
     static Entry entry(IssuedCertificate certificate) {
         return new Entry(Kind.CERTIFICATE, certificate.host(), TableDefinition.hash(certificate.shortName()), "");

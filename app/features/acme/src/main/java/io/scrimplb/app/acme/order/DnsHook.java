@@ -19,10 +19,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The program receives no secrets. VALUE is public, and all {@code SCRIMP_*} environment variables are removed.
  */
-record DnsHook(Path program, Duration longest) implements DnsSolver {
+final class DnsHook implements DnsSolver {
     private static final Logger log = LoggerFactory.getLogger(DnsHook.class);
     /** Timeout for the hook, long enough for a record to reach all name servers of a zone. */
     static final Duration LONGEST = Duration.ofMinutes(5);
+
+    private final Path program;
+    private final Duration longest;
+
+    DnsHook(Path program, Duration longest) {
+        this.program = program;
+        this.longest = longest;
+    }
 
     DnsHook(Path program) {
         this(program, LONGEST);

@@ -11,7 +11,7 @@ import java.util.Optional;
  * shared {@link OrderLedger}, and the responsible load balancer then places the order. Rate limits still apply.
  * Confined to the event thread.
  */
-record EarlyRenewals(AcmeState state, OrderContext context) {
+final class EarlyRenewals {
     /**
      * Minimum age of a certificate before an operator may renew it manually. Two days allows at most four manual
      * renewals per week. Let's Encrypt issues five identical certificates per week, so one is left for the automatic
@@ -24,6 +24,14 @@ record EarlyRenewals(AcmeState state, OrderContext context) {
      * such as one day for a three-day certificate.
      */
     private static final int AGE_PART = 3;
+
+    private final AcmeState state;
+    private final OrderContext context;
+
+    EarlyRenewals(AcmeState state, OrderContext context) {
+        this.state = state;
+        this.context = context;
+    }
 
     RenewalReply request(String host) {
         if (!state.wanted().hosts().contains(host)) {

@@ -8,8 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Creates the TXT records for DNS-01 challenges at the DNS provider configured in {@code acme.dns}. */
-record ProviderSolver(ChallengeDns dns) implements DnsSolver {
+final class ProviderSolver implements DnsSolver {
     private static final Logger log = LoggerFactory.getLogger(ProviderSolver.class);
+
+    private final ChallengeDns dns;
+
+    ProviderSolver(ChallengeDns dns) {
+        this.dns = dns;
+    }
 
     @Override
     public Proof prepare(String name, String value, Predicate<String> permitted) throws IOException {

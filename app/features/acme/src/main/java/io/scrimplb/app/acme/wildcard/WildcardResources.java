@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Implements {@code /api/v1/wildcards}. No response or log line contains a token. Thread-safe. */
-record WildcardResources(Wildcards wildcards) {
+final class WildcardResources {
     private static final String PATH = "/api/v1/wildcards";
     private static final Pattern TOKEN = Pattern.compile("[!-~]{1,1000}");
     private static final int REPLY_SECONDS = 9;
@@ -32,6 +32,12 @@ record WildcardResources(Wildcards wildcards) {
     record Listed(String name, Provider provider) {}
 
     record Listing(List<Listed> wildcards) {}
+
+    private final Wildcards wildcards;
+
+    WildcardResources(Wildcards wildcards) {
+        this.wildcards = wildcards;
+    }
 
     List<Resource> resources() {
         return List.of(

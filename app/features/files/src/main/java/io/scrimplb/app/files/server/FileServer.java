@@ -19,7 +19,16 @@ import java.util.List;
 import java.util.Optional;
 
 /** Serves the directory of one application. Thread-safe. */
-record FileServer(Site site, FileCache cache, ApplicationProblem stall) implements DirectoryServer {
+final class FileServer implements DirectoryServer {
+    private final Site site;
+    private final FileCache cache;
+    private final ApplicationProblem stall;
+
+    FileServer(Site site, FileCache cache, ApplicationProblem stall) {
+        this.site = site;
+        this.cache = cache;
+        this.stall = stall;
+    }
 
     @Override
     public String label() {

@@ -25,10 +25,8 @@ import org.slf4j.LoggerFactory;
  * Reads and writes the {@code scrimp.changes} table. Each row is validated here, because users can write documents
  * directly to the database and bypass the load balancers' checks. After an exception, the connection may be in a
  * transaction and must be closed. Thread-safe.
- *
- * @param rules used to validate each document in isolation
  */
-record ChangeLog(ConfigurationRules rules) {
+final class ChangeLog {
     /** The minimum schema version that this class requires. */
     static final int SCHEMA_VERSION = 1;
 
@@ -43,6 +41,13 @@ record ChangeLog(ConfigurationRules rules) {
      * @param revision the revision with its content as written, which may be invalid
      */
     record Change(long serial, Revision revision) {}
+
+    private final ConfigurationRules rules;
+
+    /** @param rules used to validate each document in isolation */
+    ChangeLog(ConfigurationRules rules) {
+        this.rules = rules;
+    }
 
     /**
      * Returns an up-to-date snapshot of the configuration documents.

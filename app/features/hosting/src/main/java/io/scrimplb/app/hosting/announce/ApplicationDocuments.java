@@ -32,11 +32,21 @@ import java.util.stream.Collectors;
  * Implements {@code scrimp add}, {@code edit} and {@code remove} for the applications in the shared configuration, such
  * as those made in the console. Thread-safe; methods may block for several seconds.
  */
-public record ApplicationDocuments(ConfigStore store, ConfigurationRules rules, ApplicationChanges changes) {
+public final class ApplicationDocuments {
     private static final String KIND = "static-backends";
 
     /** The current revision of an application's document. */
     public record Stored(DocumentKey key, ObjectNode content, String revision) {}
+
+    private final ConfigStore store;
+    private final ConfigurationRules rules;
+    private final ApplicationChanges changes;
+
+    public ApplicationDocuments(ConfigStore store, ConfigurationRules rules, ApplicationChanges changes) {
+        this.store = store;
+        this.rules = rules;
+        this.changes = changes;
+    }
 
     /** Returns the document that defines the named application, if there is one. */
     public Optional<Stored> find(String name) {

@@ -19,8 +19,18 @@ import java.util.stream.IntStream;
  * Stops and starts the containers of an application. No other containers are affected.
  * Thread-safe.
  */
-record ContainerService(ContainerWatcher watcher, Supplier<String> description, Supplier<List<String>> containerIds)
-        implements Service {
+final class ContainerService implements Service {
+    private final ContainerWatcher watcher;
+    private final Supplier<String> description;
+    private final Supplier<List<String>> containerIds;
+
+    private ContainerService(
+            ContainerWatcher watcher, Supplier<String> description, Supplier<List<String>> containerIds) {
+        this.watcher = watcher;
+        this.description = description;
+        this.containerIds = containerIds;
+    }
+
     /** Controls the containers whose labels define the application. */
     static ContainerService labelled(ContainerWatcher watcher, String application) {
         return new ContainerService(

@@ -25,9 +25,20 @@ import java.util.stream.Collectors;
  * Provides the operations needed to deploy an application or put it to sleep. These include changing the announcement,
  * asking load balancers to queue requests, and running health checks. Thread-safe.
  */
-record DeployHost(
-        OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
-        implements ApplicationHost {
+final class DeployHost implements ApplicationHost {
+    private final OfferedApplications offered;
+    private final Announcer announcer;
+    private final ApplicationAddresses addresses;
+    private final LocalApplications local;
+
+    DeployHost(
+            OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local) {
+        this.offered = offered;
+        this.announcer = announcer;
+        this.addresses = addresses;
+        this.local = local;
+    }
+
     @Override
     public Map<String, List<Application>> defined() {
         return offered.defined();

@@ -14,12 +14,19 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /** Lists the routes that Traefik's labels would publish, and lets the operator confirm them. Thread-safe. */
-public record ConfirmationResources(Optional<ContainerWatcher> watcher, Supplier<ApplicationDefaults> defaults)
-        implements Resource.Handler {
+public final class ConfirmationResources implements Resource.Handler {
     public static final String PATH = "/api/v1/unconfirmed-routes";
 
     /** @param revision changes with the routes, so that the operator confirms only what was shown */
     public record Unconfirmed(List<String> routes, String revision) {}
+
+    private final Optional<ContainerWatcher> watcher;
+    private final Supplier<ApplicationDefaults> defaults;
+
+    ConfirmationResources(Optional<ContainerWatcher> watcher, Supplier<ApplicationDefaults> defaults) {
+        this.watcher = watcher;
+        this.defaults = defaults;
+    }
 
     List<Resource> resources() {
         return List.of(new Resource("GET", PATH, Access.READ, this), new Resource("POST", PATH, Access.OPERATE, this));

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Lists the running containers of this machine, so that the console can offer them for publishing. Thread-safe. */
-record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) implements Resource.Handler {
+final class ContainerResource implements Resource.Handler {
     /** @param ports the TCP ports that the container exposes
      * @param applications the applications that already lead to it */
     record Running(String name, List<Integer> ports, List<String> applications, boolean reachable) {}
@@ -26,6 +26,14 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
      * @param network see {@link ContainerWatcher#applicationNetwork}
      */
     record Listing(boolean watched, List<Running> containers, Optional<String> network) {}
+
+    private final Optional<ContainerWatcher> watcher;
+    private final ApplicationChanges changes;
+
+    ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) {
+        this.watcher = watcher;
+        this.changes = changes;
+    }
 
     Resource resource() {
         return new Resource("GET", "/api/v1/containers", Access.OPERATE, this);

@@ -36,7 +36,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
-public record DeployResources(Deploys deploys, ApplicationChanges changes) {
+public final class DeployResources {
     public static final String DEPLOYS = "/api/v1/deploys";
 
     /**
@@ -58,6 +58,14 @@ public record DeployResources(Deploys deploys, ApplicationChanges changes) {
      * @param running names of the applications with a deploy in progress
      */
     public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
+
+    private final Deploys deploys;
+    private final ApplicationChanges changes;
+
+    DeployResources(Deploys deploys, ApplicationChanges changes) {
+        this.deploys = deploys;
+        this.changes = changes;
+    }
 
     public List<Resource> resources() {
         return List.of(

@@ -19,11 +19,8 @@ import java.util.function.Supplier;
 /**
  * Implements {@code /api/v1/drain} and {@code /api/v1/undrain}. These resources start, monitor and cancel the draining
  * of a backend's applications. Thread-safe.
- *
- * @param controls supplies the drain controller, or empty if this load balancer has no local applications. In the
- *     latter case, the resources respond with 404
  */
-public record DrainResources(Supplier<Optional<DrainControl>> controls) {
+public final class DrainResources {
     public static final String DRAIN = "/api/v1/drain";
     public static final String UNDRAIN = "/api/v1/undrain";
 
@@ -40,6 +37,16 @@ public record DrainResources(Supplier<Optional<DrainControl>> controls) {
             List<String> loadBalancers,
             List<String> unanswered,
             List<String> unreachable) {}
+
+    private final Supplier<Optional<DrainControl>> controls;
+
+    /**
+     * @param controls supplies the drain controller, or empty if this load balancer has no local applications. In the
+     *     latter case, the resources respond with 404
+     */
+    public DrainResources(Supplier<Optional<DrainControl>> controls) {
+        this.controls = controls;
+    }
 
     public List<Resource> resources() {
         return List.of(

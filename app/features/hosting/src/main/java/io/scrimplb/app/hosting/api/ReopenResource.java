@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reopens routes that are closed because their protection is gone, or tells what that would do. Thread-safe. */
-public record ReopenResource(ApplicationChanges changes) implements Resource.Handler {
+public final class ReopenResource implements Resource.Handler {
 
     public static final String PATH = "/api/v1/reopenings";
 
@@ -26,6 +26,12 @@ public record ReopenResource(ApplicationChanges changes) implements Resource.Han
 
     /** @param effects lines of text that say what becomes public */
     public record Reopened(List<String> effects) {}
+
+    private final ApplicationChanges changes;
+
+    ReopenResource(ApplicationChanges changes) {
+        this.changes = changes;
+    }
 
     Resource resource() {
         return new Resource("POST", PATH, Access.OPERATE, this);

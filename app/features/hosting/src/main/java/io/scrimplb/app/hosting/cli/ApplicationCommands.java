@@ -46,7 +46,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}, which change the applications offered
  * by the processes on this machine.
  */
-public record ApplicationCommands(CommandContext context) {
+public final class ApplicationCommands {
     /**
      * How long the CLI waits for the running Scrimp process to respond. The timeout is generous, because that process
      * may itself have to query a load balancer twice and write a file.
@@ -62,6 +62,12 @@ public record ApplicationCommands(CommandContext context) {
     private static final int CONFLICT = 409;
     private static final int OUTDATED = 412;
     private static final int INVALID = 422;
+
+    private final CommandContext context;
+
+    public ApplicationCommands(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec add() {
         CommandSpec spec = CommandSpecs.create(

@@ -18,7 +18,13 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp confirm}. */
-public record ConfirmCommand(CommandContext context) {
+public final class ConfirmCommand {
+    private final CommandContext context;
+
+    public ConfirmCommand(CommandContext context) {
+        this.context = context;
+    }
+
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "confirm",

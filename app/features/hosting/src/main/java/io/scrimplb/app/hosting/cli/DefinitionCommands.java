@@ -35,9 +35,15 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp show}, which displays the applications and their settings. */
-public record DefinitionCommands(CommandContext context) {
+public final class DefinitionCommands {
     /** The number of routes or targets that a row of the list shows. */
     private static final int MAX_IN_ROW = 2;
+
+    private final CommandContext context;
+
+    public DefinitionCommands(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec show() {
         CommandSpec spec = CommandSpecs.create(

@@ -39,9 +39,15 @@ import picocli.CommandLine.ParameterException;
  * Implements {@code scrimp deploy}. The Scrimp LB process that hosts the application performs the deploy, and {@link
  * DeploySession} tracks its progress.
  */
-public record DeployCommand(CommandContext context) {
+public final class DeployCommand {
 
     private static final Duration ANSWER = Duration.ofSeconds(20);
+
+    private final CommandContext context;
+
+    public DeployCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Implements {@code scrimp drain}, which takes applications out of service. */
-public record DrainCommand(CommandContext context) {
+public final class DrainCommand {
     private static final long POLL_MILLIS = 100;
     /** How long to wait for the load balancers to respond. */
     private static final Duration ANSWER = Duration.ofSeconds(5);
@@ -41,6 +41,12 @@ public record DrainCommand(CommandContext context) {
         record Application(String name, List<Endpoint> endpoints) {}
 
         record Endpoint(String member) {}
+    }
+
+    private final CommandContext context;
+
+    public DrainCommand(CommandContext context) {
+        this.context = context;
     }
 
     public CommandSpec spec() {

@@ -17,7 +17,13 @@ import picocli.CommandLine.Model.CommandSpec;
  * Implements {@code scrimp maintenance}. The command changes the shared configuration, so it works for applications on
  * any machine.
  */
-public record MaintenanceCommand(CommandContext context) {
+public final class MaintenanceCommand {
+    private final CommandContext context;
+
+    public MaintenanceCommand(CommandContext context) {
+        this.context = context;
+    }
+
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "maintenance",

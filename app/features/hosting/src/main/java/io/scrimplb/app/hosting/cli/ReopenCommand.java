@@ -14,7 +14,12 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp reopen}. */
-public record ReopenCommand(CommandContext context) {
+public final class ReopenCommand {
+    private final CommandContext context;
+
+    public ReopenCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -25,10 +25,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@code scrimp deploy --promote} and {@code --rollback}. */
-record VersionCommands(CommandContext context) {
+final class VersionCommands {
     private record Described(String name, List<Version> versions) {}
 
     private record Version(String version, String state) {}
+
+    private final CommandContext context;
+
+    VersionCommands(CommandContext context) {
+        this.context = context;
+    }
 
     int decide(RolloutAction action, LoadedConfig loaded, String name, Optional<String> version, boolean dryRun) {
         String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun;

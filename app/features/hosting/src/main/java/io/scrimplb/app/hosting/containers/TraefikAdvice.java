@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  * only for a middleware that is known to restrict nothing. What only the user knows is left as a blank, with which the
  * configuration does not load.
  */
-record TraefikAdvice(DockerConfig config, TraefikDefinitions definitions, List<Neighbour> containers) {
+final class TraefikAdvice {
     /** A container of the engine, and the names of the middlewares that it uses. */
     record Neighbour(Container container, ContainerLabels labels, Set<String> middlewares) {}
 
@@ -50,6 +50,16 @@ record TraefikAdvice(DockerConfig config, TraefikDefinitions definitions, List<N
                     + " or [] if it restricts nothing");
 
     private static final String TRAEFIK_FORWARD_AUTH_PORT = "4181";
+
+    private final DockerConfig config;
+    private final TraefikDefinitions definitions;
+    private final List<Neighbour> containers;
+
+    TraefikAdvice(DockerConfig config, TraefikDefinitions definitions, List<Neighbour> containers) {
+        this.config = config;
+        this.definitions = definitions;
+        this.containers = containers;
+    }
 
     /** Returns the problem with its advice, if that depends on other containers. */
     Problem complete(Problem problem) {

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
 /** Controls a systemd service through {@code systemctl}. Thread-safe. */
-public record SystemdUnit(String unit) implements Service {
+public final class SystemdUnit implements Service {
     /** Timeout for {@code systemctl}, which is longer than systemd's own default timeout of 90 s. */
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
@@ -20,6 +20,12 @@ public record SystemdUnit(String unit) implements Service {
     private static final Set<Integer> INACTIVE = Set.of(3, 4);
 
     private static final Pattern DENIED = Pattern.compile("(?i)access denied|authentication required");
+
+    private final String unit;
+
+    public SystemdUnit(String unit) {
+        this.unit = unit;
+    }
 
     @Override
     public String name() {

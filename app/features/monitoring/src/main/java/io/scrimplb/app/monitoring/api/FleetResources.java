@@ -23,14 +23,25 @@ import java.util.function.Predicate;
 
 /**
  * The read-only API resources that describe the whole cluster and are available on every load balancer. Thread-safe.
- *
- * @param isCurrent tests whether a revision is the latest one of its configuration document. Undo is offered only
- *     for the latest revision
  */
-public record FleetResources(FleetView fleet, Overview overview, Predicate<String> isCurrent) {
+public final class FleetResources {
     private static final String DAY = "24h";
     private static final int USUAL_ROWS = 25;
     private static final int USUAL_REQUESTS = 100;
+
+    private final FleetView fleet;
+    private final Overview overview;
+    private final Predicate<String> isCurrent;
+
+    /**
+     * @param isCurrent tests whether a revision is the latest one of its configuration document. Undo is offered only
+     *     for the latest revision
+     */
+    public FleetResources(FleetView fleet, Overview overview, Predicate<String> isCurrent) {
+        this.fleet = fleet;
+        this.overview = overview;
+        this.isCurrent = isCurrent;
+    }
 
     public List<Resource> all() {
         List<Resource> resources = new ArrayList<>();

@@ -16,9 +16,15 @@ import java.time.Instant;
 import java.util.List;
 
 /** The API resources for the traffic history of the last 30 days and the events during that time. Thread-safe. */
-public record HistoryResources(FleetView fleet) {
+public final class HistoryResources {
     /** Maximum number of events to mark on a traffic chart, so that it stays readable. The newest events are kept. */
     private static final int MAX_MARKS = 50;
+
+    private final FleetView fleet;
+
+    public HistoryResources(FleetView fleet) {
+        this.fleet = fleet;
+    }
 
     public List<Resource> all() {
         return List.of(Readings.resource("history", this::history), Readings.resource("usage", this::usage));

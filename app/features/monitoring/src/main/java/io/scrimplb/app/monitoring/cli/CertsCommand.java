@@ -18,9 +18,15 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp certs}, which lists the certificates of all load balancers. */
-public record CertsCommand(CommandContext context) {
+public final class CertsCommand {
 
     private record Listing(List<CertificateEntry> certificates) {}
+
+    private final CommandContext context;
+
+    public CertsCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

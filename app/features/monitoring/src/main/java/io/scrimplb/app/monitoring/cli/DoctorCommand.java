@@ -32,12 +32,18 @@ import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp doctor}, which diagnoses the local processes and their environment. */
-public record DoctorCommand(CommandContext context) {
+public final class DoctorCommand {
     /**
      * How long to wait for the running process to return its check results. Slightly longer than the time limit for the
      * checks.
      */
     private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
+
+    private final CommandContext context;
+
+    public DoctorCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

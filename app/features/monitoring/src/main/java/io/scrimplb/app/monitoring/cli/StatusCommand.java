@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp status}, which shows the state of the applications and machines. */
-public record StatusCommand(CommandContext context) {
+public final class StatusCommand {
     /** Maximum number of rows per table, so that the output fits on one screen. */
     private static final int MAX_ROWS = 12;
 
@@ -36,6 +36,12 @@ public record StatusCommand(CommandContext context) {
     private static final int MAX_PROBLEMS = 100;
 
     private record BanCounts(long operator, long automatic) {}
+
+    private final CommandContext context;
+
+    public StatusCommand(CommandContext context) {
+        this.context = context;
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

@@ -45,14 +45,32 @@ import java.util.stream.Collectors;
  * The {@code scrimp doctor} checks for a load balancer. Each check runs on its own thread and gets fresh values from
  * the suppliers.
  */
-public record LoadBalancerChecks(
-        Supplier<Status> status,
-        Supplier<ClusterView> members,
-        Supplier<LoadBalancerConfig> config,
-        ProxyEngine proxy,
-        FleetView fleet,
-        TrafficHistory history,
-        Supplier<ProxySpec> spec) {
+public final class LoadBalancerChecks {
+    private final Supplier<Status> status;
+    private final Supplier<ClusterView> members;
+    private final Supplier<LoadBalancerConfig> config;
+    private final ProxyEngine proxy;
+    private final FleetView fleet;
+    private final TrafficHistory history;
+    private final Supplier<ProxySpec> spec;
+
+    public LoadBalancerChecks(
+            Supplier<Status> status,
+            Supplier<ClusterView> members,
+            Supplier<LoadBalancerConfig> config,
+            ProxyEngine proxy,
+            FleetView fleet,
+            TrafficHistory history,
+            Supplier<ProxySpec> spec) {
+        this.status = status;
+        this.members = members;
+        this.config = config;
+        this.proxy = proxy;
+        this.fleet = fleet;
+        this.history = history;
+        this.spec = spec;
+    }
+
     public Doctor doctor(SeedCheck seeds, FeatureContext features) {
         return new Doctor(
                 () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),

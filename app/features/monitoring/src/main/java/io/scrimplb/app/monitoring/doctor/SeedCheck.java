@@ -26,12 +26,8 @@ import java.util.stream.Collectors;
 /**
  * Checks the seeds through which new members find the cluster. It verifies that the seed source is readable, that this
  * load balancer publishes its address there, and that each seed responds.
- *
- * @param publication the publishing status; empty on a backend or if the source is read-only
- * @param pushPeriod how often load balancers publish their addresses
  */
-public record SeedCheck(
-        SeedProvider provider, Supplier<Optional<SeedPublisher.Status>> publication, Duration pushPeriod, Clock clock) {
+public final class SeedCheck {
     static final String NAME = "seeds";
 
     private static final Duration CONNECT = Duration.ofMillis(1_500);
@@ -39,6 +35,30 @@ public record SeedCheck(
     private static final int PERIODS = 3;
     /** The tolerated clock skew for seed timestamps that lie in the future. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
+
+    private final SeedProvider provider;
+    private final Supplier<Optional<SeedPublisher.Status>> publication;
+    private final Duration pushPeriod;
+    private final Clock clock;
+
+    /**
+     * @param publication the publishing status; empty on a backend or if the source is read-only
+     * @param pushPeriod how often load balancers publish their addresses
+     */
+    public SeedCheck(
+            SeedProvider provider,
+            Supplier<Optional<SeedPublisher.Status>> publication,
+            Duration pushPeriod,
+            Clock clock) {
+        this.provider = provider;
+        this.publication = publication;
+        this.pushPeriod = pushPeriod;
+        this.clock = clock;
+    }
+
+    SeedProvider provider() {
+        return provider;
+    }
 
     List<Problem> run() {
         List<Problem> findings = new ArrayList<>();

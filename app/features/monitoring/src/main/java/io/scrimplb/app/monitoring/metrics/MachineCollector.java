@@ -18,12 +18,19 @@ import java.util.function.Supplier;
  * Exports the load that backends report about their machines. The series are rebuilt at each scrape, so those of a
  * backend disappear when it leaves or stops responding. Thread-safe.
  */
-public record MachineCollector(Supplier<List<MemberStatus>> members, Function<String, Optional<HostLoad>> loads)
-        implements MultiCollector {
+public final class MachineCollector implements MultiCollector {
     /** Maximum number of exported machines. Each has six series. */
     static final int MAX_MACHINES = 500;
 
     private static final String[] LABELS = {"machine", "address"};
+
+    private final Supplier<List<MemberStatus>> members;
+    private final Function<String, Optional<HostLoad>> loads;
+
+    private MachineCollector(Supplier<List<MemberStatus>> members, Function<String, Optional<HostLoad>> loads) {
+        this.members = members;
+        this.loads = loads;
+    }
 
     /** Registers the metrics. {@code loads} returns the latest report of the member with the given ID. */
     public static void register(

@@ -29,11 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Builds the data for the console's overview page. It selects one page of applications from the local status and
  * queries the load balancers only for that page, so its cost barely depends on the total number of applications.
  * Thread-safe.
- *
- * @param https supplies the source of HTTPS certificates: "acme", "files" or "off"
  */
-public record Overview(
-        FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
+public final class Overview {
     /** Maximum number of applications per page. */
     public static final int MAX_ROWS = 100;
 
@@ -42,6 +39,19 @@ public record Overview(
     private static final int URLS_OF_ROW = 5;
     private static final int URLS_OF_ONE = 100;
     private static final String PROBLEMS = "problems";
+
+    private final FleetView fleet;
+    private final Supplier<ProxySpec> spec;
+    private final Supplier<SharedConfig> shared;
+    private final Supplier<String> https;
+
+    /** @param https supplies the source of HTTPS certificates: "acme", "files" or "off" */
+    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
+        this.fleet = fleet;
+        this.spec = spec;
+        this.shared = shared;
+        this.https = https;
+    }
 
     /**
      * Returns one page of applications, sorted by severity (errors, then warnings) and then by domain.

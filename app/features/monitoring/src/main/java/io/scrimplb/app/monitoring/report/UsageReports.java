@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * Builds this load balancer's {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE} reports. Also merges the reports
  * of all load balancers, by adding up the figures for each time interval. Thread-safe.
  */
-record UsageReports(LocalReport local, TrafficHistory history, EventLog events) {
+final class UsageReports {
     /** Maximum number of endpoints per application in an application list. */
     static final int MAX_ENDPOINTS = 10;
 
@@ -46,6 +46,16 @@ record UsageReports(LocalReport local, TrafficHistory history, EventLog events) 
             Optional<Instant> lastRequest) {}
 
     private record Day(String date, @JsonUnwrapped Optional<Usage.Shown> usage) {}
+
+    private final LocalReport local;
+    private final TrafficHistory history;
+    private final EventLog events;
+
+    UsageReports(LocalReport local, TrafficHistory history, EventLog events) {
+        this.local = local;
+        this.history = history;
+        this.events = events;
+    }
 
     /** Returns an entry for the total traffic, followed by an entry for each requested application. */
     ArrayNode overview(OverviewQuery query) {

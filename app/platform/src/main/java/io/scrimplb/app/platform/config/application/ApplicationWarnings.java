@@ -12,12 +12,14 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Warns about application settings that are valid, but have no effect or cannot work on this machine.
- *
- * @param warnings receives one line for each warning
- */
-public record ApplicationWarnings(List<String> warnings) {
+/** Warns about application settings that are valid, but have no effect or cannot work on this machine. */
+public final class ApplicationWarnings {
+    private final List<String> warnings;
+
+    /** @param warnings receives one line for each warning */
+    public ApplicationWarnings(List<String> warnings) {
+        this.warnings = warnings;
+    }
 
     /** Returns the warnings for an application that is defined in its own file. */
     static List<String> of(Values application) {

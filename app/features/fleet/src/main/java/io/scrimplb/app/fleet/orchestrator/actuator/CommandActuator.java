@@ -10,8 +10,14 @@ import java.util.List;
  * Runs an operator-supplied program to create and remove machines. The startup script is passed on standard input,
  * because arguments are visible to other users.
  */
-record CommandActuator(Path command) implements Actuator {
+final class CommandActuator implements Actuator {
     private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    private final Path command;
+
+    CommandActuator(Path command) {
+        this.command = command;
+    }
 
     @Override
     public void add(MachineOrder order) throws IOException {

@@ -14,7 +14,7 @@ import java.util.List;
  * Manages droplets through the DigitalOcean API v2 (github.com/digitalocean/openapi, {@code
  * specification/resources/droplets}).
  */
-record DigitalOceanActuator(JsonApi api, OrchestratorConfig.Server server) implements Actuator {
+final class DigitalOceanActuator implements Actuator {
     private static final int MAX_PAGES = 40;
 
     @JsonNaming(SnakeCaseStrategy.class)
@@ -29,6 +29,14 @@ record DigitalOceanActuator(JsonApi api, OrchestratorConfig.Server server) imple
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) String vpcUuid) {}
 
     private record Droplet(long id, String name, List<String> tags) {}
+
+    private final JsonApi api;
+    private final OrchestratorConfig.Server server;
+
+    DigitalOceanActuator(JsonApi api, OrchestratorConfig.Server server) {
+        this.api = api;
+        this.server = server;
+    }
 
     @Override
     public void add(MachineOrder order) throws IOException {

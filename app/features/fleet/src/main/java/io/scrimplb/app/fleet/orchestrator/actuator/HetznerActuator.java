@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Manages servers through the Hetzner Cloud API v1 (docs.hetzner.cloud, "Servers"). */
-record HetznerActuator(JsonApi api, OrchestratorConfig.Server server) implements Actuator {
+final class HetznerActuator implements Actuator {
     @JsonNaming(SnakeCaseStrategy.class)
     private record NewServer(
             String name,
@@ -24,6 +24,14 @@ record HetznerActuator(JsonApi api, OrchestratorConfig.Server server) implements
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<JsonNode> networks) {}
 
     private record Listed(long id, String name, Map<String, String> labels) {}
+
+    private final JsonApi api;
+    private final OrchestratorConfig.Server server;
+
+    HetznerActuator(JsonApi api, OrchestratorConfig.Server server) {
+        this.api = api;
+        this.server = server;
+    }
 
     @Override
     public void add(MachineOrder order) throws IOException {

@@ -20,11 +20,17 @@ import java.util.concurrent.TimeoutException;
  * <p>The processes are tracked by an environment variable rather than by PID. This is safe against PID reuse, and lets
  * other orchestrators of the same user find the processes.
  */
-record ProcessActuator(Path directory) implements Actuator {
+final class ProcessActuator implements Actuator {
     private static final String MARK = "ORCHESTRATED_MACHINE";
 
     /** How long to wait for the processes to exit. Matches the stop timeout of the systemd unit. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(45);
+
+    private final Path directory;
+
+    ProcessActuator(Path directory) {
+        this.directory = directory;
+    }
 
     @Override
     public void add(MachineOrder order) throws IOException {

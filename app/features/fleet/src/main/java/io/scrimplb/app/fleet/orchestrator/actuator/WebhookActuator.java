@@ -5,9 +5,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Posts each add or remove request to a webhook configured by the operator. */
-record WebhookActuator(JsonApi api) implements Actuator {
+final class WebhookActuator implements Actuator {
     private record Message(
             String action, String name, long term, @Nullable String script) {}
+
+    private final JsonApi api;
+
+    WebhookActuator(JsonApi api) {
+        this.api = api;
+    }
 
     @Override
     public void add(MachineOrder order) throws IOException {

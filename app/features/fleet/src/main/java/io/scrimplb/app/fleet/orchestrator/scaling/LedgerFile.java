@@ -6,8 +6,14 @@ import io.scrimplb.io.Json;
 import java.io.IOException;
 
 /** Saves the list of machines that the orchestrator has requested, so that it survives restarts. Not thread-safe. */
-record LedgerFile(StateDirectory directory) implements PrimaryLedgerStore.Disk {
+final class LedgerFile implements PrimaryLedgerStore.Disk {
     private static final String NAME = "orchestrator.json";
+
+    private final StateDirectory directory;
+
+    LedgerFile(StateDirectory directory) {
+        this.directory = directory;
+    }
 
     /** @throws IOException if the file is there but cannot be used; the message is one line */
     Saved read() throws IOException {

@@ -20,18 +20,29 @@ import java.util.Optional;
 
 /**
  * Creates and removes machines at the configured providers, as decided by the {@link ScalingController}. Thread-safe.
- *
- * @param directory where machines that run as local processes keep their state
  */
-record Providers(
-        OrchestratorConfig config,
-        Optional<ClusterSecret> secret,
-        OrchestratorContext.Credentials credentials,
-        Path directory) {
+final class Providers {
     /** Maximum number of load balancer addresses passed to a new machine. */
     private static final int MAX_SEEDS = 5;
 
     private static final List<PortRange> ANY_PORT = List.of(new PortRange(1, 65_535));
+
+    private final OrchestratorConfig config;
+    private final Optional<ClusterSecret> secret;
+    private final OrchestratorContext.Credentials credentials;
+    private final Path directory;
+
+    /** @param directory where machines that run as local processes keep their state */
+    Providers(
+            OrchestratorConfig config,
+            Optional<ClusterSecret> secret,
+            OrchestratorContext.Credentials credentials,
+            Path directory) {
+        this.config = config;
+        this.secret = secret;
+        this.credentials = credentials;
+        this.directory = directory;
+    }
 
     /** Calls the provider, and blocks until it responds or the call times out. */
     Scaler.Outcome call(Scaler.Call call, ClusterView view) {
