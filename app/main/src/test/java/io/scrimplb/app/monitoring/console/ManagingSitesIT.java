@@ -184,6 +184,20 @@ class ManagingSitesIT {
     }
 
     @Test
+    void halfOfAProtectionIsNotCopied() throws Exception {
+        addProtected("twice");
+        machine.send("PUT", "config/applications/twice", "{\"allow\": \"10.0.0.0/8\"}");
+        go("add");
+
+        browser.press("Copy from");
+        browser.click("[name=source] [value=twice]");
+        browser.press("Copy");
+
+        browser.awaitText("dialog", "Not copied");
+        assertThat(browser.run("return document.querySelector('[name=allow]').value")).isEqualTo("");
+    }
+
+    @Test
     void rawTcpDeletesAPasswordOnlyAfterAsking() throws Exception {
         addProtected("raw");
         go("apps/raw/edit");

@@ -45,9 +45,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
+/**
+ * The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe.
+ *
+ * @param ownHosts the hosts of this load balancer's own applications
+ * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
+ */
 public record CredentialResources(
-        AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates) {
+        AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates, Supplier<Set<String>> ownHosts, Supplier<Set<String>> trustedHosts) {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
@@ -274,16 +279,19 @@ public record CredentialResources(
         return new InvitationDefaults(
                 true,
                 consoleDomain.or(() ->
-                        publicDomain(certificates.routedHosts(), certificates.hostsOfValid(CertificateSource.ACME))));
+                        publicDomain(trustedHosts.get(), ownHosts.get(), certificates.hostsOfValid(CertificateSource.ACME))));
     }
 
-    /** Chooses a public domain. One with its own automatic certificate is preferred, because the CA has usually reached us there. */
-    static Optional<String> publicDomain(Set<String> hosts, Set<String> certified) {
+    /**
+     * Chooses a public domain. It prefers this machine's own, and then one with an automatic certificate, because the CA
+     * has usually reached us there.
+     */
+    static Optional<String> publicDomain(Set<String> hosts, Set<String> own, Set<String> certified) {
         return hosts.stream()
                 .filter(host -> host.contains(".") && !host.startsWith("*"))
                 .filter(host -> !CertificateNames.isLocal(host)
                         && IpLiteral.parseHost(host).isEmpty())
-                .min(Comparator.comparing((String host) -> !certified.contains(host))
+                .min(Comparator.comparing((String host) -> !own.contains(host)).thenComparing(host -> !certified.contains(host))
                         .thenComparing(Comparator.naturalOrder()));
     }
 
@@ -304,7 +312,7 @@ public record CredentialResources(
                         .orElseThrow(
                                 () -> new IllegalArgumentException(
                                         unknown
-                                                + ", and serves no public domain yet; enter the address on the console's Machines page, or run 'scrimp invite --host HOST'")));
+                                                + ", and has no public domain of its own yet; enter the address on the console's Machines page, or run 'scrimp invite --host HOST'")));
     }
 
     private static String hostWarning(String host) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.certificates;
 
+import javax.net.ssl.X509TrustManager;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -113,6 +114,20 @@ public final class CertificateChains {
             }
         }
         return null;
+    }
+
+    /** Returns whether a server's chain, which must not be empty, leads to a CA that this machine trusts. */
+    public static boolean isTrusted(List<X509Certificate> chain) {
+        try {
+            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init((KeyStore) null);
+            // UNKNOWN is the JDK's name for the key exchange of TLS 1.3.
+            ((X509TrustManager) factory.getTrustManagers()[0]).checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
+            return true;
+        } catch (GeneralSecurityException | RuntimeException untrusted) {
+            // The exception is unchecked if the machine has no CAs at all.
+            return false;
+        }
     }
 
     /** Returns a client TLS context that trusts only the given CAs. */

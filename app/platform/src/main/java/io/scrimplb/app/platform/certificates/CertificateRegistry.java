@@ -196,7 +196,15 @@ public final class CertificateRegistry {
         if (!isDue(upload, clock.instant())) {
             return false;
         }
-        Set<String> names = Set.copyOf(CertificateNames.hosts(upload.chain().get(0)));
+        Set<String> needed = routedHostsOf(upload);
+        Set<String> successors = hostsCoveredByOperator();
+        successors.addAll(hostsOfValid(CertificateSource.ACME));
+        return !needed.isEmpty() && needed.stream().allMatch(host -> CertificateNames.covers(successors, host));
+    }
+
+    /** Returns the hosts that have a route, and that a certificate covers. They can be wildcards. */
+    public synchronized Set<String> routedHostsOf(CertificateSpec certificate) {
+        Set<String> names = Set.copyOf(CertificateNames.hosts(certificate.chain().get(0)));
         Set<String> needed = new HashSet<>();
         for (String host : routedHosts) {
             if (host.startsWith("*")) {
@@ -205,9 +213,7 @@ public final class CertificateRegistry {
                 needed.add(host);
             }
         }
-        Set<String> successors = hostsCoveredByOperator();
-        successors.addAll(hostsOfValid(CertificateSource.ACME));
-        return !needed.isEmpty() && needed.stream().allMatch(host -> CertificateNames.covers(successors, host));
+        return needed;
     }
 
     private List<CertificateSpec> uploads(boolean due) {

@@ -11,9 +11,9 @@ class InvitationCommandTest {
     @Test
     void theProposedHostIsAPublicDomainAndPreferablyOneWithAnAutomaticCertificate() {
         assertThat(CredentialResources.publicDomain(
-                        Set.of("*", "*.example.com", "nas", "nas.lan", "10.0.0.1"), Set.of()))
+                        Set.of("*", "*.example.com", "nas", "nas.lan", "10.0.0.1"), Set.of(), Set.of()))
                 .isEmpty();
-        assertThat(CredentialResources.publicDomain(Set.of("a.example.com", "b.example.com"), Set.of("b.example.com")))
+        assertThat(CredentialResources.publicDomain(Set.of("a.example.com", "b.example.com"), Set.of(), Set.of("b.example.com")))
                 .hasValue("b.example.com");
     }
 
@@ -29,5 +29,11 @@ class InvitationCommandTest {
         var ordering = new TlsConfig.Ordering(Optional.of("me@example.com"), Optional.of("ca.internal"));
 
         assertThat(CredentialResources.acmeFlag(ordering)).isEmpty();
+    }
+
+    @Test
+    void aDomainOfThisMachineIsProposedFirst() {
+        assertThat(CredentialResources.publicDomain(Set.of("a.org", "b.org"), Set.of("b.org"), Set.of("a.org")))
+                .hasValue("b.org");
     }
 }

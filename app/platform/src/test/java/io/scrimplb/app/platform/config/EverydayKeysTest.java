@@ -125,4 +125,20 @@ final class EverydayKeysTest {
                         bad -> assertThat(bad.problems().toString())
                                 .containsAnyOf("scrimp." + right + "=", '"' + right + '"'));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            allow: 10.0.0.1                                  | {}                                            | true
+            allow: 10.0.0.1                                  | {"allow": "10.0.0.0/8", "replace": ["allow"]} | true
+            allow: 10.0.0.1                                  | {"allow": "10.0.0.0/8"}                       | false
+            filters: [{allow: 10.0.0.1}, {allow: private}]   | {"allow": "10.0.0.0/8"}                       | false
+            filters: [{when: {paths: /a}, allow: 10.0.0.1}]  | {"allow": "10.0.0.0/8"}                       | false
+            allow: private, filters: [{deny: 10.0.0.1}]      | {}                                            | false
+            """)
+    void theKeysInForceAreCompleteOnlyIfNoOtherFilterRefusesClients(String keys, String override, boolean complete) throws Exception {
+        var shared = SharedConfigReader.read(Map.of("applications", Map.of("a", override)));
+        var access = ApplicationDefaults.BUILT_IN.with(shared.config()).everydayAccess(first(application("port: 1, " + keys)));
+
+        assertThat(access.complete()).isEqualTo(complete);
+    }
 }

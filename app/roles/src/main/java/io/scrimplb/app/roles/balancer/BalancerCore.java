@@ -332,7 +332,8 @@ public final class BalancerCore {
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         return Feature.onOpen(to -> {
-            to.addResources(new CredentialResources(access, config::loaded, certificates).resources());
+            var api = new CredentialResources(access, config::loaded, certificates, () -> control.status().registry().ownHosts(), () -> control.status().registry().trustedHosts());
+to.addResources(api.resources());
             revocations.begin(registry);
         });
     }

@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import java.util.function.Predicate;
+import java.util.HashSet;
+import io.scrimplb.app.routing.planner.Source;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -56,6 +60,32 @@ public record RegistryStatus(
         return applications.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER));
+    }
+
+    /** Returns the routed hosts that this load balancer or the shared configuration defines. */
+    public Set<String> ownHosts() {
+        return hostsOf(source -> source.kind() == Source.Kind.STATIC
+                || members.stream().anyMatch(member -> member.self() && member.handle().equals(source.handle())));
+    }
+
+    /** Returns the routed hosts that a source defines whose credential allows all domains and ports. */
+    public Set<String> trustedHosts() {
+        return hostsOf(source -> source.claims().allowsAllRoutes());
+    }
+
+    private Set<String> hostsOf(Predicate<Source> selected) {
+        Set<String> hosts = new HashSet<>();
+        for (ApplicationStatus application : applications) {
+            Definition definition = definitions.get(application.name());
+            if (definition != null && selected.test(definition.source())) {
+                // Another source may have added routes to the application.
+                application.routes().stream()
+                        .map(Route::host)
+                        .filter(definition.application().domains()::contains)
+                        .forEach(hosts::add);
+            }
+        }
+        return hosts;
     }
 
     /** Returns the number of cluster members other than this process. */

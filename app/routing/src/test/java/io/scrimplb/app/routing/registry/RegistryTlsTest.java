@@ -428,4 +428,15 @@ class RegistryTlsTest {
     private static ApplicationOptions sending(ApplicationOptions.ProxyProtocol version) {
         return new ApplicationOptions(null, version, null, SettingsLayer.NONE, List.of(), null, "");
     }
+
+    @Test
+    void aHostThatOnlyALimitedCredentialAnnouncesIsNotTrusted() {
+        var limits = new Claims(List.of("*.friend.net"), List.of());
+        cluster.backend("web", http("blog", "blog.example.com"));
+        cluster.limited("friend", limits, http("own", "0.friend.net"));
+        cluster.limited("namesake", limits, http("blog", "1.friend.net"));
+
+        assertThat(cluster.registry.status().trustedHosts()).containsExactly("blog.example.com");
+        assertThat(cluster.registry.status().ownHosts()).isEmpty();
+    }
 }

@@ -33,9 +33,6 @@ final class UploadResources {
     private static final String PATH = "/api/v1/uploaded-certificates";
     private static final int REPLY_SECONDS = 9;
 
-    /** Maximum number of hosts that a warning names. */
-    private static final int MAX_LISTED = 10;
-
     private static final Logger log = LoggerFactory.getLogger(UploadResources.class);
 
     record Submission(String certificate, String key, Optional<String> replaces) {}
@@ -79,7 +76,7 @@ final class UploadResources {
             return Reply.text(
                     409, "there are already " + NamedSecrets.MAX_ENTRIES + " uploaded certificates; remove one first");
         }
-        var outcome = new Outcome(describe(added), uploadWarnings(added, replaced));
+        var outcome = new Outcome(describe(added), warnings().forUpload(added, replaced));
         if (request.isDryRun()) {
             return Reply.jsonLine(200, outcome);
         }
@@ -90,7 +87,7 @@ final class UploadResources {
     private Reply remove(AdminRequest request) throws RequestRefusedException {
         CertificateSpec removed = find(request.variable("name"))
                 .orElseThrow(() -> new RequestRefusedException(404, "no uploaded certificate has this name"));
-        var outcome = new Outcome(describe(removed), removalWarnings(removed));
+        var outcome = new Outcome(describe(removed), warnings().forRemoval(removed, uploads.all().size() == 1));
         if (request.isDryRun()) {
             return Reply.jsonLine(200, outcome);
         }
@@ -98,61 +95,8 @@ final class UploadResources {
         return await(uploads.change(Optional.of(removed.name()), Optional.empty()), outcome);
     }
 
-    private List<String> uploadWarnings(CertificateSpec added, List<CertificateSpec> replaced) {
-        List<String> warnings = new ArrayList<>();
-        TlsConfig tls = balancer.config().tls();
-        X509Certificate leaf = added.chain().get(0);
-        if (!tls.on()) {
-            Stream<String> publicHosts = balancer.certificates().routedHosts().stream()
-                    .filter(host -> !host.equals(Claims.ANY_DOMAIN) && !CertificateNames.isLocal(host));
-            warnings.add("This turns on HTTPS for all applications."
-                    + uncovered(publicHosts, added)
-                            .map(hosts -> " Browsers then refuse " + hosts
-                                    + " until you upload more certificates or turn on automatic ones.")
-                            .orElse(""));
-        }
-        for (CertificateSpec old : replaced) {
-            uncovered(hosts(old).stream(), added)
-                    .ifPresent(hosts -> warnings.add(
-                            "It replaces the certificate " + old.name() + ", but does not cover " + hosts + "."));
-        }
-        if (hosts(added).stream().anyMatch(balancer.certificates().hostsOfValid(CertificateSource.FILE)::contains)) {
-            warnings.add(
-                    "A certificate file in the configuration has one of these names too, and may be served instead.");
-        }
-        if (CertificateRegistry.isDue(added, balancer.clock().instant())) {
-            warnings.add("It expires soon, so other certificates for its names are preferred.");
-        }
-        if (added.chain().size() == 1 && !leaf.getIssuerX500Principal().equals(leaf.getSubjectX500Principal())) {
-            warnings.add(
-                    "It has no intermediate certificates. If your CA supplied any, include them, or some clients will refuse it.");
-        }
-        return warnings;
-    }
-
-    private List<String> removalWarnings(CertificateSpec removed) {
-        TlsConfig tls = balancer.config().tls();
-        if (uploads.all().size() == 1 && !tls.withUploads(false).on()) {
-            return List.of("It is the last certificate, so this turns off HTTPS for all applications.");
-        }
-        if (balancer.certificates().isSuperseded(removed)) {
-            return List.of();
-        }
-        return List.of("Browsers refuse its domains until they have another certificate"
-                + (tls.ordersCertificates() ? ", which is ordered automatically." : "."));
-    }
-
-    /** Lists the hosts that a certificate does not cover, or returns empty if it covers all. */
-    private static Optional<String> uncovered(Stream<String> hosts, CertificateSpec certificate) {
-        Set<String> covered = Set.copyOf(hosts(certificate));
-        List<String> others = hosts.filter(host -> !CertificateNames.covers(covered, host))
-                .sorted()
-                .toList();
-        return others.isEmpty() ? Optional.empty() : Optional.of(Problem.listed(others, MAX_LISTED));
-    }
-
-    private static List<String> hosts(CertificateSpec certificate) {
-        return CertificateNames.hosts(certificate.chain().get(0));
+    private UploadWarnings warnings() {
+        return new UploadWarnings(balancer.certificates(), balancer.config().tls(), balancer.listen(), balancer.control().status().registry().applications(), balancer.clock().instant());
     }
 
     private Optional<CertificateSpec> find(String name) {
@@ -164,7 +108,7 @@ final class UploadResources {
     private Described describe(CertificateSpec certificate) {
         return new Described(
                 certificate.name(),
-                hosts(certificate),
+                CertificateNames.hosts(certificate.chain().get(0)),
                 certificate.chain().get(0).getNotAfter().toInstant(),
                 balancer.certificates().isSuperseded(certificate));
     }

@@ -183,7 +183,8 @@ public enum HostingProblem implements ProblemCode {
             "Does an entry point have middlewares in Traefik's configuration, such as a login? Scrimp LB cannot read them. "
                     + settingHint("Add any other entry point, and replace each \"CHOICE\" with {choices}."
                             + " An entry point that only your LAN or VPN could reach needs an allow list."
-                            + " One that redirects to another needs the same filters as that one. "))),
+                            + " One that redirects to another needs the same filters as that one."
+ + " A router that names no entry point is on all that you list. "))),
     CONTAINER_ENTRY_POINTS_DIFFER(error(
             "docker",
             "A container on {machine} was refused",

@@ -109,12 +109,6 @@ record ContainerLabels(
                 .forEach(why -> problems.add(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
                         arg("containers", ContainerRefusals.nameOf(container)), arg("reason", why))));
         boolean fromTraefik = translated && !virtualHost;
-        Optional<String> lost = traefikLabels
-                .restriction(config, shared)
-                .filter(label -> !fromTraefik || overrides(own, traefik))
-                .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
-        lost.ifPresent(label -> problems.add(HostingProblem.CONTAINER_PROTECTION_IGNORED.of(
-                arg("container", shownName), arg("label", UntrustedText.printable(label)))));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
             problems.add(HostingProblem.CONTAINER_LABEL_INVALID.of(arg(
                     "error",
@@ -146,6 +140,13 @@ record ContainerLabels(
             }
             ApplicationLabels.placeholder(container.name(), labels).ifPresent(closed::add);
         });
+        List<String> published = applications.stream().flatMap(labelled -> labelled.config().domains().stream()).toList();
+        Optional<String> lost = traefikLabels
+                .restriction(config, shared, published)
+                .filter(label -> !fromTraefik || overrides(own, traefik))
+                .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
+        lost.ifPresent(label -> problems.add(HostingProblem.CONTAINER_PROTECTION_IGNORED.of(
+                arg("container", shownName), arg("label", UntrustedText.printable(label)))));
         return new ContainerLabels(
                 problems.isEmpty() ? applications : List.of(),
                 problems.stream().distinct().limit(MAX_PROBLEMS).toList(),

@@ -1,5 +1,7 @@
 package io.scrimplb.app.hosting.containers;
 
+import java.util.Collections;
+import java.util.HashSet;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -142,10 +144,20 @@ record TraefikAdvice(DockerConfig config, TraefikDefinitions definitions, List<N
 
     /** Asks about every entry point in use, because one with a conventional name may have middlewares too. */
     private String unknownEntryPoints() {
+        List<TraefikLabels> served = containers.stream()
+                .filter(neighbour -> !neighbour.labels().isEmpty())
+                .map(neighbour -> new TraefikLabels(neighbour.container()))
+                .toList();
+        Set<String> used = new HashSet<>();
+        served.forEach(labels -> used.addAll(labels.usedEntryPoints()));
+        // A router that names no entry point is public so far. It would otherwise be left with only the private ones.
+        if (config.entrypoints().isEmpty()
+                && Collections.disjoint(TraefikEntryPoints.TLS, used)
+                && served.stream().anyMatch(TraefikLabels::usesAllEntryPoints)) {
+            used.add("websecure");
+        }
         ObjectNode mapping = Json.object();
-        containers.stream()
-                .filter(neighbour -> neighbour.labels().fromTraefik())
-                .flatMap(neighbour -> new TraefikLabels(neighbour.container()).usedEntryPoints().stream())
+        used.stream()
                 .filter(name -> !name.isEmpty() && !config.entrypoints().containsKey(name))
                 .sorted()
                 .forEach(name -> mapping.put(name, CHOICE));

@@ -41,7 +41,7 @@ final class TraefikLabels {
 
     /** Matches the names that users invent for Traefik's constraints, and none of Traefik's own labels. */
     private static final Pattern INVENTED = Pattern.compile(
-            "(?i)traefik\\.(?!.*middleware)(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
+            "(?i)traefik\\.(?!.*middleware)(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|weight|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
 
     /**
      * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
@@ -88,15 +88,17 @@ final class TraefikLabels {
 
     /** Matches the keys of a service that are known not to restrict access. */
     static final Pattern OPEN_SERVICE_KEY =
-            Pattern.compile("loadbalancer\\.(server|(passive)?healthcheck|sticky|strategy"
-                    + "|passhostheader|responseforwarding|proxyprotocol|terminationdelay).*");
+            Pattern.compile("loadbalancer\\.(server\\.(port|scheme|url|weight|preservepath|tls)"
+ + "|serverstransport|strategy|passhostheader|terminationdelay"
+ + "|((passive)?healthcheck|sticky|responseforwarding|proxyprotocol)(\\..+)?)");
 
     /** Matches the labels outside of routers that are known not to restrict access, including those of Traefik 1. */
     private static final Pattern OPEN_LABEL = Pattern.compile(
             "traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
                     + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
                     + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
-                    + "|([^.]+\\.)?(port|protocol|backend(\\..*)?|frontend\\.(passhostheader|priority|(headers|redirect)\\..*)))");
+                    + "|([^.]+\\.)?(port|protocol|weight|backend(\\..*)?"
+ + "|frontend\\.(passhostheader|passtlscert|priority|(errors|headers|redirect)\\..*)))");
 
     private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp|udp)\\.routers\\.[^.]+\\.(.+)");
 
@@ -190,7 +192,7 @@ final class TraefikLabels {
         this.disabled = enable != null && !optsIn;
         if (labels.keySet().stream().anyMatch(PART.asMatchPredicate())) {
             // Many Compose files still have these labels of Traefik 1, which later versions ignore.
-            labels.keySet().removeAll(List.of("traefik.port", "traefik.backend", "traefik.protocol"));
+            labels.keySet().removeAll(List.of("traefik.port", "traefik.backend", "traefik.protocol", "traefik.weight"));
         }
         labels.forEach(this::store);
     }
@@ -293,12 +295,14 @@ final class TraefikLabels {
     }
 
     /**
-     * Returns the name of a label that may restrict access to the container, even if {@code traefik.enable} is false.
+     * Names a label, or those of one router, that may restrict access, even if {@code traefik.enable} is false.
      *
      * @param shared the definitions that other containers have for the {@link #usedMiddlewares}
+     * @param published the domains at which the container would be served
      */
-    Optional<String> restriction(DockerConfig config, Shared shared) {
+    Optional<String> restriction(DockerConfig config, Shared shared, List<String> published) {
         return container.labels().entrySet().stream()
+                .filter(label -> !label.getKey().matches("(?i)traefik\\.http\\.routers\\.[^.]+\\.rule") || !leavesOpen(label.getValue(), published))
                 .filter(label -> restricts(
                         label.getKey().toLowerCase(Locale.ROOT),
                         label.getValue().strip(),
@@ -309,8 +313,30 @@ final class TraefikLabels {
                 .or(() -> all("routers").entrySet().stream()
                         .filter(router ->
                                 entryPoints(router.getValue()).isEmpty() && isPrivate(router.getValue(), config))
-                        .map(router -> "traefik.http.routers." + router.getKey())
+                        .map(router -> labelsOfRouter(router.getKey()))
                         .findFirst());
+    }
+
+    private String labelsOfRouter(String name) {
+        String labels = container.labels().keySet().stream()
+                .filter(label -> label.toLowerCase(Locale.ROOT).startsWith("traefik.http.routers." + name + "."))
+                .sorted()
+                .collect(Collectors.joining(", "));
+        // Traefik creates a router for a container that has none.
+        return labels.isEmpty() ? "every traefik.* label" : labels;
+    }
+
+    /**
+     * Returns whether a rule keeps no request from these domains. A domain that no router serves in full may be the new
+     * name of a restricted one.
+     */
+    private boolean leavesOpen(String rule, List<String> domains) {
+        return !domains.isEmpty() && domains.stream().allMatch(domain -> switch (TraefikRule.coverage(rule, domain)) {
+            case ALL -> true;
+            case SOME -> false;
+            case NONE -> all("routers").values().stream()
+                    .anyMatch(router -> TraefikRule.coverage(router.getOrDefault("rule", ""), domain) == TraefikRule.Coverage.ALL);
+        });
     }
 
     /** A label may restrict access unless it is known not to. */
@@ -323,6 +349,10 @@ final class TraefikLabels {
         }
         if (label.endsWith(".frontend.entrypoints")) {
             return !TraefikEntryPoints.isPublic(names(value), config);
+        }
+        if (label.equals("traefik.domain") && value.contains(".")) {
+            // This is Traefik 1's default domain. A single word may be meant for a constraint.
+            return false;
         }
         Matcher router = ROUTER_KEY.matcher(label);
         if (!router.matches()) {
@@ -363,9 +393,21 @@ final class TraefikLabels {
     }
 
     List<String> usedEntryPoints() {
-        return all("routers").values().stream()
-                .flatMap(router -> entryPoints(router).stream())
-                .toList();
+        List<String> used = new ArrayList<>();
+        all("routers").values().forEach(router -> used.addAll(entryPoints(router)));
+        unknown.forEach((label, value) -> {
+            if (label.endsWith(".frontend.entrypoints")) {
+                used.addAll(names(value));
+            }
+        });
+        return used;
+    }
+
+    /** Returns whether a router, which may be the one that Traefik creates, names no entry point. */
+    boolean usesAllEntryPoints() {
+        return all("routers").isEmpty()
+                ? optsIn || !all("services").isEmpty()
+                : all("routers").values().stream().anyMatch(router -> entryPoints(router).isEmpty());
     }
 
     List<String> usedMiddlewares() {
@@ -772,6 +814,6 @@ final class TraefikLabels {
     }
 
     private void refuse(String label, String value, String remedy) {
-        refusals.add(Translation.refusal(label, value) + UntrustedText.printable(remedy));
+        refusals.add(Translation.refusal(label, TraefikRule.withoutSecrets(value)) + UntrustedText.printable(remedy));
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.containers;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,8 +27,15 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     private static final int MAX_DEPTH = 8;
     private static final int MAX_TERMS = 1_000;
 
+    private static final Pattern TOKEN = Pattern.compile("`[^`]*`|\"[^\"]*\"|[()]|&&|\\|\\|");
     private static final Pattern MATCHER = Pattern.compile("(Host|PathPrefix)\\(([^()]*)\\)");
     private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
+
+    /** Matches a condition on a header or the query, also in the syntax of Traefik 1. */
+    private static final Pattern SECRET = Pattern.compile("(?i)\\b((?:Header|Query)\\w*+)\\s*+(?:\\((?:`[^`]*+`|\"[^\"]*+\"|[^)])*+\\)?|:[^;]*+)");
+
+    /** Which of a domain's requests a rule matches, in ascending order. */
+    enum Coverage { NONE, SOME, ALL }
 
     static final TraefikRule EVERYTHING = new TraefikRule(Set.of(), Set.of("/"));
 
@@ -61,6 +69,57 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         return rule.replaceAll("`[^`]*`|\"[^\"]*\"", "")
                 .replaceAll("(?i)\\b(" + matchers + ")\\b", "")
                 .matches("[\\s(),&|]*");
+    }
+
+    /** Returns a rule as a message may quote it. */
+    static String withoutSecrets(String rule) {
+        return SECRET.matcher(rule).replaceAll("$1(" + QuotedText.MASK + ")");
+    }
+
+    /** Evaluates a rule, which need not be supported, for a lower-case domain. In any doubt the result is SOME. */
+    static Coverage coverage(String rule, String domain) {
+        boolean doubtful = rule.length() > MAX_CHARS || rule.contains("\\\"") || domain.startsWith("*");
+        return doubtful ? Coverage.SOME : coverage(rule, domain, 0);
+    }
+
+    private static Coverage coverage(String rule, String domain, int depth) {
+        List<Coverage> alternatives = new ArrayList<>();
+        for (String alternative : operands(rule, "||")) {
+            alternatives.add(Collections.min(operands(alternative, "&&").stream()
+                    .map(part -> coverageOfOperand(part, domain, depth))
+                    .toList()));
+        }
+        return Collections.max(alternatives);
+    }
+
+    private static Coverage coverageOfOperand(String operand, String domain, int depth) {
+        if (depth < MAX_DEPTH && operand.startsWith("(") && operand.endsWith(")")) {
+            return coverage(operand.substring(1, operand.length() - 1), domain, depth + 1);
+        }
+        return parse(operand)
+                .filter(parsed -> parsed.paths.contains("/"))
+                .map(parsed -> parsed.domains.isEmpty() || parsed.domains.contains(domain) ? Coverage.ALL : Coverage.NONE)
+                .orElse(Coverage.SOME);
+    }
+
+    /** Splits a rule at an operator, except within quotes and parentheses. */
+    private static List<String> operands(String rule, String operator) {
+        List<String> operands = new ArrayList<>();
+        Matcher token = TOKEN.matcher(rule);
+        int start = 0;
+        int depth = 0;
+        while (token.find()) {
+            if (token.group().equals("(")) {
+                depth++;
+            } else if (token.group().equals(")")) {
+                depth--;
+            } else if (depth == 0 && token.group().equals(operator)) {
+                operands.add(rule.substring(start, token.start()).strip());
+                start = token.end();
+            }
+        }
+        operands.add(rule.substring(start).strip());
+        return operands;
     }
 
     /** Returns whether this rule has every route of {@code other}. */

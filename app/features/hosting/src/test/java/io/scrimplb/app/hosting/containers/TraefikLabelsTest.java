@@ -334,6 +334,15 @@ final class TraefikLabelsTest {
                 "R.a.entrypoint=lan",
                 "R.a.tls.option=mtls",
                 "R.a.parentRefs=guard",
+                "traefik.http.services.s.loadbalancer.serverAuth=on",
+                "traefik.http.services.s.loadbalancer.server.auth=on",
+                "traefik.domain=internal",
+                "R.a.rule=Host(`old.test`)&&ClientIP(`::1`)",
+                "R.a.rule=Host(`x.test`)||(Host(`a.test`)&&Path(`/a`))",
+                "R.a.rule=(Host(`x.test`)||Host(`a.test`)||Host(`y.test`))&&Path(`/a`)",
+                "R.a.rule=Header(`K`,`)||Host(\"a.test\")||(`)",
+                "R.a.rule=Host(`a.test`)||Host(`x.test`)&&Path(`/a`) scrimp.domains=a.test,x.test",
+                "R.a.rule=Host(`a.test`) R.b.rule=Host(`a.test`)&&ClientIP(`::1`)",
                 "R.middlewares=auth",
                 "traefik.middlewares=auth",
                 "traefik.internal=true",
@@ -704,6 +713,12 @@ final class TraefikLabelsTest {
             strings = {
                 "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=s",
                 "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/x`) scrimp.paths=/x",
+                "R.a.rule=Host(`a.test`)||(Host(`x.test`)&&Path(`/a`))",
+                "R.a.rule=Host(`x.test`)&&!Path(`/a`)||Host(`A.test`)",
+                "R.a.rule=Host(`a.test`) R.b.rule=Host(`x.test`)&&Path(`/a`)",
+                "traefik.weight=10 traefik.web.weight=1 traefik.domain=example.com",
+                "traefik.frontend.errors.e.status=500 traefik.frontend.passTLSCert=false",
+                "traefik.http.services.s.loadbalancer.serversTransport=t@file",
                 "traefik.enable=true traefik.docker.network=web traefik.external=true",
                 "traefik.port=80 traefik.frontend.rule=Host:a.test traefik.frontend.entryPoints=http,https",
                 "traefik.tcp.routers.a.rule=HostSNI(`*`) traefik.tcp.routers.a.entrypoints=ssh traefik.tcp.routers.a.tls.passthrough=true",
@@ -712,6 +727,34 @@ final class TraefikLabelsTest {
     void ownDomainsReplaceUnsupportedLabelsThatRestrictNothing(String labels) {
         run("web", labels + " scrimp.domains=a.test");
         assertThat(problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {RULE, "traefik.enable=true", RULE + "scrimp.domains=a.test", RULE + "R.a.entrypoints=https scrimp.domains=a.test", "traefik.frontend.entryPoints=http scrimp.domains=a.test"})
+    void theHintForAnEntryPointClosesNoOtherSite(String labels) throws Exception {
+        run("home", "R.h.rule=Host(`home.test`) R.h.entrypoints=lan");
+        run("web", labels);
+        assertThat(advice().replace("\"lan\":\"CHOICE\"", "")).contains("CHOICE");
+        paste(advice().replace("\"lan\":\"CHOICE\"", "\"lan\":[{\"allow\":\"10.0.0.0/8\"}]").replace("\"CHOICE\"", "[]"));
+
+        run("web", labels);
+
+        assertThat(routes().toString()).doesNotContain("only from");
+        assertThat(problems().toString()).doesNotContain("may restrict access");
+    }
+
+    @Test
+    void theHintForALeftoverPrivateRouterNamesItsLabels() throws Exception {
+        configure("entrypoints: {lan: [{allow: 10.0.0.0/8}]}");
+        run("web", "R.A.rule=Host(`a.test`) R.A.tls=true scrimp.domains=a.test");
+        assertRefused("remove traefik.http.routers.A.rule, traefik.http.routers.A.tls.");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.a.rule=Host(`a.test`)&&Header(`K`,`SECRET`)", "R.a.rule=HeadersRegexp(\"K\",\"(a)SECRET\")", "R.a.rule=Query(`k=SECRET`)", "traefik.frontend.rule=Headers:K,SECRET"})
+    void aSecretInARuleIsNotQuoted(String label) {
+        run("web", label);
+        assertThat(problems().toString()).contains("is not supported").doesNotContain("SECRET");
     }
 
     private void runOnEntryPoints() {

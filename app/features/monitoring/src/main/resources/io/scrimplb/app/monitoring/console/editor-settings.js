@@ -109,10 +109,16 @@ async function copyAccess({ values, set }) {
     fields: field => html`<${Select} label="From" options=${options} ...${field('source')} />`,
     action: 'Copy',
     async act({ source }) {
-      const keys = (await read(`effective-config/${encodeURIComponent(source)}/access`))['in-force'];
+      const { 'in-force': keys, complete } = await read(`effective-config/${encodeURIComponent(source)}/access`);
       const { login, users, service, emails, groups, allow } = settingFields(keys);
-      const hasLogin = login !== 'none' && speaksHttp(values);
-      if (!hasLogin && !allow) throw new Error(`The protection of ${source} does not fit the fields of this form.`);
+      const hasLogin = login !== 'none';
+      const fits = hasLogin ? speaksHttp(values) && !(keys.password && keys.login) : allow;
+      // A part of the protection would admit more clients than the source does.
+      if (!complete || !fits) {
+        throw new Error(
+          `Not copied: the protection of ${source} does not fit this form. Enter the users or networks yourself.`,
+        );
+      }
       set({ ...(hasLogin && { login, users, service, emails, groups }), ...(allow && { allow }) });
       const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
       const others = sources.find(({ name }) => name === source)?.protection?.filter(kind => !copied.includes(kind));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.platform.config.settings;
 
+import java.util.HashSet;
+import java.util.Set;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -19,8 +21,9 @@ import java.util.TreeMap;
  * @param defined the values in the application's definition
  * @param inForce the values after the operator's override has been applied
  * @param replaced the keys of the definition that the override replaces
+ * @param complete whether {@code inForce} has all access filters of the definition and the override
  */
-public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String> replaced) {
+public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String> replaced, boolean complete) {
     public static final List<String> KEYS = List.of("password", "login", "allow");
 
     static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
@@ -35,7 +38,10 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
                 inForce.set(key, value);
             }
         });
-        return new EverydayAccess(defined, inForce, override.replaced());
+        SettingsLayer kept = definition.withFilters(filter -> !override.replaced().contains(keyOf(filter)));
+        Set<String> filters = new HashSet<>(kept.accessHashes());
+        filters.addAll(override.layer().accessHashes());
+        return new EverydayAccess(defined, inForce, override.replaced(), filters.size() <= inForce.size());
     }
 
     /** Returns whether a change of the definition alone might not take effect as intended. */

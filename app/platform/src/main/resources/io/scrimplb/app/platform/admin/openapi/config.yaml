@@ -196,11 +196,12 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [defined, in-force, replaced]
+                required: [defined, in-force, replaced, complete]
                 properties:
                   defined: {type: object, description: The keys in the application's definition}
                   in-force: {type: object, description: The keys after the document applications/NAME is applied}
                   replaced: {type: array, items: {type: string}, description: The keys that the document replaces}
+                  complete: {type: boolean, description: "Whether in-force has all of the protection. It lacks a second allow list, for example"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/definitions:
     get:
