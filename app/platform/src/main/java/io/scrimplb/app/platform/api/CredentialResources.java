@@ -45,14 +45,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe.
- *
- * @param ownHosts the hosts of this load balancer's own applications
- * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
- */
-public record CredentialResources(
-        AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates, Supplier<Set<String>> ownHosts, Supplier<Set<String>> trustedHosts) {
+/** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
+public final class CredentialResources {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
@@ -132,6 +126,24 @@ public record CredentialResources(
             "allowed-domains",
             "allowed-listen-ports",
             "static-backends");
+
+    private final AccessControl access;
+    private final Supplier<LoadedConfig> loaded;
+    private final CertificateRegistry certificates;
+private final Supplier<Set<String>> ownHosts;
+private final Supplier<Set<String>> trustedHosts;
+
+    /**
+     * @param ownHosts the hosts of this load balancer's own applications
+     * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
+     */
+    public CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates, Supplier<Set<String>> ownHosts, Supplier<Set<String>> trustedHosts) {
+        this.access = access;
+        this.loaded = loaded;
+        this.certificates = certificates;
+this.ownHosts = ownHosts;
+this.trustedHosts = trustedHosts;
+    }
 
     public List<Resource> resources() {
         return List.of(

@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.certificates;
 
-import javax.net.ssl.X509TrustManager;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.jspecify.annotations.Nullable;
 
@@ -122,7 +122,8 @@ public final class CertificateChains {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init((KeyStore) null);
             // UNKNOWN is the JDK's name for the key exchange of TLS 1.3.
-            ((X509TrustManager) factory.getTrustManagers()[0]).checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
+            ((X509TrustManager) factory.getTrustManagers()[0])
+                    .checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
             return true;
         } catch (GeneralSecurityException | RuntimeException untrusted) {
             // The exception is unchecked if the machine has no CAs at all.

@@ -204,7 +204,8 @@ public final class CertificateRegistry {
 
     /** Returns the hosts that have a route, and that a certificate covers. They can be wildcards. */
     public synchronized Set<String> routedHostsOf(CertificateSpec certificate) {
-        Set<String> names = Set.copyOf(CertificateNames.hosts(certificate.chain().get(0)));
+        Set<String> names =
+                Set.copyOf(CertificateNames.hosts(certificate.chain().get(0)));
         Set<String> needed = new HashSet<>();
         for (String host : routedHosts) {
             if (host.startsWith("*")) {

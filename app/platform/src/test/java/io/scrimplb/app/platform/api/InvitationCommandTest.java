@@ -13,7 +13,8 @@ class InvitationCommandTest {
         assertThat(CredentialResources.publicDomain(
                         Set.of("*", "*.example.com", "nas", "nas.lan", "10.0.0.1"), Set.of(), Set.of()))
                 .isEmpty();
-        assertThat(CredentialResources.publicDomain(Set.of("a.example.com", "b.example.com"), Set.of(), Set.of("b.example.com")))
+        assertThat(CredentialResources.publicDomain(
+                        Set.of("a.example.com", "b.example.com"), Set.of(), Set.of("b.example.com")))
                 .hasValue("b.example.com");
     }
 

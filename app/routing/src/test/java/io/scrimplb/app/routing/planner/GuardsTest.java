@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -22,6 +23,7 @@ import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.Json;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
@@ -36,6 +38,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -619,6 +622,19 @@ class GuardsTest {
     }
 
     @Test
+    void anAddressOnAContainerNetworkIsUsedOnlyWhileItsMachineIsPresent() {
+        var endpoint = NamedEndpoint.of("admin", null)
+                .at("10.0.0.77", AddressRange.parse("10.0.0.0/24").orElseThrow());
+        Application application = container("admin", URL, OPEN, 1).at(3000, endpoint);
+        assertThat(run("one", application)).isEqualTo("admin open");
+
+        cluster.leave("one");
+
+        assertThat(answer()).isEqualTo("503");
+        assertThat(run("one", application)).isEqualTo("admin open");
+    }
+
+    @Test
     void theAddressOfAContainerIsNeverRestored() {
         run("one", container("admin", URL, OPEN, 1));
         Registry next = cluster.restarted();
@@ -648,6 +664,32 @@ class GuardsTest {
         assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("503");
 
         assertThat(followHint()).isEqualTo("admin protected");
+    }
+
+    private static String users(int count, char password) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "\"u" + i + ":$apr1$rfxpN3Vi$" + password + "bVxIMrEBfobWLmHO9hAP.\"")
+                .collect(Collectors.joining(",", "{\"password\": [", "]}"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void undoingAnAddedUserOrAChangedPasswordServesButUndoingARemovalDoesNot(int count) {
+        run("one", file("admin", URL, users(count + 1, 'a'), 20));
+        assertThat(run("one", file("admin", URL, users(count, 'a'), 12))).isEqualTo("admin protected");
+        assertThat(run("one", file("admin", URL, users(count, 'b'), 11))).isEqualTo("admin protected");
+
+        assertThat(run("one", file("admin", URL, OPEN, 15))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 10))).isEqualTo("503");
+        assertThat(cluster.problems().toString()).contains("older than the one that was served", "'touch ");
+        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 21))).isEqualTo("admin protected");
+    }
+
+    @Test
+    void anOlderListThatIsTooLongToCompareStaysClosed() {
+        run("one", file("admin", URL, users(299, 'a'), 20));
+
+        assertThat(run("one", file("admin", URL, users(300, 'a'), 10))).isEqualTo("503");
     }
 
     @Test

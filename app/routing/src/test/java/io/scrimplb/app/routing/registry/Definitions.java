@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.TestSettings;
@@ -70,6 +71,7 @@ public final class Definitions {
                         ? "503"
                         : upstream.name()
                                 + (upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)
+                                                || AuthSpec.isAmong(upstream.filters())
                                         ? " protected"
                                         : " open"))
                 .orElse("404");

@@ -1,7 +1,5 @@
 package io.scrimplb.app.platform.config.settings;
 
-import java.util.HashSet;
-import java.util.Set;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -10,8 +8,10 @@ import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -38,7 +38,8 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
                 inForce.set(key, value);
             }
         });
-        SettingsLayer kept = definition.withFilters(filter -> !override.replaced().contains(keyOf(filter)));
+        SettingsLayer kept =
+                definition.withFilters(filter -> !override.replaced().contains(keyOf(filter)));
         Set<String> filters = new HashSet<>(kept.accessHashes());
         filters.addAll(override.layer().accessHashes());
         return new EverydayAccess(defined, inForce, override.replaced(), filters.size() <= inForce.size());
@@ -52,7 +53,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
 
     /**
      * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or it
-     * has changed since it was replaced, and lacks a value that is in force.
+     * is known to have changed since it was replaced, and lacks a value that is in force.
      */
     static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
         EverydayAccess access = of(definition, override);
@@ -60,7 +61,7 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
         for (String key : override.replaced()) {
             String hash = hashOf(definition, key);
             boolean changed =
-                    !hash.isEmpty() && !hash.equals(override.replacedHashes().get(key));
+                    !hash.isEmpty() && !hash.equals(override.replacedHashes().getOrDefault(key, hash));
             if (hasMore(access.defined, access.inForce, key)
                     || (changed && hasMore(access.inForce, access.defined, key))) {
                 ignored.add(key);
