@@ -194,7 +194,8 @@ class ManagingSitesIT {
         browser.press("Copy");
 
         browser.awaitText("dialog", "Not copied");
-        assertThat(browser.run("return document.querySelector('[name=allow]').value")).isEqualTo("");
+        assertThat(browser.run("return document.querySelector('[name=allow]').value"))
+                .isEqualTo("");
     }
 
     @Test

@@ -130,19 +130,24 @@ public final class CredentialResources {
     private final AccessControl access;
     private final Supplier<LoadedConfig> loaded;
     private final CertificateRegistry certificates;
-private final Supplier<Set<String>> ownHosts;
-private final Supplier<Set<String>> trustedHosts;
+    private final Supplier<Set<String>> ownHosts;
+    private final Supplier<Set<String>> trustedHosts;
 
     /**
      * @param ownHosts the hosts of this load balancer's own applications
      * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
      */
-    public CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates, Supplier<Set<String>> ownHosts, Supplier<Set<String>> trustedHosts) {
+    public CredentialResources(
+            AccessControl access,
+            Supplier<LoadedConfig> loaded,
+            CertificateRegistry certificates,
+            Supplier<Set<String>> ownHosts,
+            Supplier<Set<String>> trustedHosts) {
         this.access = access;
         this.loaded = loaded;
         this.certificates = certificates;
-this.ownHosts = ownHosts;
-this.trustedHosts = trustedHosts;
+        this.ownHosts = ownHosts;
+        this.trustedHosts = trustedHosts;
     }
 
     public List<Resource> resources() {
@@ -290,8 +295,8 @@ this.trustedHosts = trustedHosts;
                 .findFirst();
         return new InvitationDefaults(
                 true,
-                consoleDomain.or(() ->
-                        publicDomain(trustedHosts.get(), ownHosts.get(), certificates.hostsOfValid(CertificateSource.ACME))));
+                consoleDomain.or(() -> publicDomain(
+                        trustedHosts.get(), ownHosts.get(), certificates.hostsOfValid(CertificateSource.ACME))));
     }
 
     /**
@@ -303,7 +308,8 @@ this.trustedHosts = trustedHosts;
                 .filter(host -> host.contains(".") && !host.startsWith("*"))
                 .filter(host -> !CertificateNames.isLocal(host)
                         && IpLiteral.parseHost(host).isEmpty())
-                .min(Comparator.comparing((String host) -> !own.contains(host)).thenComparing(host -> !certified.contains(host))
+                .min(Comparator.comparing((String host) -> !own.contains(host))
+                        .thenComparing(host -> !certified.contains(host))
                         .thenComparing(Comparator.naturalOrder()));
     }
 

@@ -338,8 +338,13 @@ public final class BalancerCore {
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         return Feature.onOpen(to -> {
-            var api = new CredentialResources(access, config::loaded, certificates, () -> control.status().registry().ownHosts(), () -> control.status().registry().trustedHosts());
-to.addResources(api.resources());
+            var api = new CredentialResources(
+                    access,
+                    config::loaded,
+                    certificates,
+                    () -> control.status().registry().ownHosts(),
+                    () -> control.status().registry().trustedHosts());
+            to.addResources(api.resources());
             revocations.begin(registry);
         });
     }

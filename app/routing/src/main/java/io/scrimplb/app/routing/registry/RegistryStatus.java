@@ -1,8 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import java.util.function.Predicate;
-import java.util.HashSet;
-import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -12,10 +9,13 @@ import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.OutdatedDefinition;
+import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -65,7 +65,8 @@ public record RegistryStatus(
     /** Returns the routed hosts that this load balancer or the shared configuration defines. */
     public Set<String> ownHosts() {
         return hostsOf(source -> source.kind() == Source.Kind.STATIC
-                || members.stream().anyMatch(member -> member.self() && member.handle().equals(source.handle())));
+                || members.stream()
+                        .anyMatch(member -> member.self() && member.handle().equals(source.handle())));
     }
 
     /** Returns the routed hosts that a source defines whose credential allows all domains and ports. */

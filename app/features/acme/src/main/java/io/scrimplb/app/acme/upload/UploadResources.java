@@ -1,7 +1,6 @@
 package io.scrimplb.app.acme.upload;
 
 import io.scrimplb.app.acme.sealed.NamedSecrets;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
@@ -9,19 +8,12 @@ import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.certificates.CertificateRegistry;
-import io.scrimplb.app.platform.certificates.CertificateSource;
-import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.roles.balancer.BalancerCore;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -87,7 +79,8 @@ final class UploadResources {
     private Reply remove(AdminRequest request) throws RequestRefusedException {
         CertificateSpec removed = find(request.variable("name"))
                 .orElseThrow(() -> new RequestRefusedException(404, "no uploaded certificate has this name"));
-        var outcome = new Outcome(describe(removed), warnings().forRemoval(removed, uploads.all().size() == 1));
+        var outcome = new Outcome(
+                describe(removed), warnings().forRemoval(removed, uploads.all().size() == 1));
         if (request.isDryRun()) {
             return Reply.jsonLine(200, outcome);
         }
@@ -96,7 +89,12 @@ final class UploadResources {
     }
 
     private UploadWarnings warnings() {
-        return new UploadWarnings(balancer.certificates(), balancer.config().tls(), balancer.listen(), balancer.control().status().registry().applications(), balancer.clock().instant());
+        return new UploadWarnings(
+                balancer.certificates(),
+                balancer.config().tls(),
+                balancer.listen(),
+                balancer.control().status().registry().applications(),
+                balancer.clock().instant());
     }
 
     private Optional<CertificateSpec> find(String name) {

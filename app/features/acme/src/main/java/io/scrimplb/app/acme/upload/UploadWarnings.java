@@ -1,40 +1,27 @@
 package io.scrimplb.app.acme.upload;
 
-import java.util.stream.Collectors;
-import java.util.TreeSet;
-import java.util.HashSet;
-import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
-import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.roles.balancer.ListenDefaults;
-import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.platform.admin.Access;
-import io.scrimplb.app.platform.admin.AdminRequest;
-import io.scrimplb.app.platform.admin.Reply;
-import io.scrimplb.app.platform.admin.RequestRefusedException;
-import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.platform.api.ReplicatedReply;
+import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.config.TlsConfig;
-import io.scrimplb.app.platform.peers.Replication;
-import io.scrimplb.app.roles.balancer.BalancerCore;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Says what visitors would notice if a certificate were uploaded or removed now. Used for one request. */
 final class UploadWarnings {
@@ -47,7 +34,12 @@ final class UploadWarnings {
     private final List<ApplicationStatus> applications;
     private final Instant now;
 
-    UploadWarnings(CertificateRegistry certificates, TlsConfig tls, ListenDefaults listen, List<ApplicationStatus> applications, Instant now) {
+    UploadWarnings(
+            CertificateRegistry certificates,
+            TlsConfig tls,
+            ListenDefaults listen,
+            List<ApplicationStatus> applications,
+            Instant now) {
         this.certificates = certificates;
         this.tls = tls;
         this.listen = listen;
@@ -66,7 +58,7 @@ final class UploadWarnings {
                             .map(hosts -> " Browsers then refuse " + hosts
                                     + " until you upload more certificates or turn on automatic ones.")
                             .orElse(""));
-ownPortsWarning().ifPresent(warnings::add);
+            ownPortsWarning().ifPresent(warnings::add);
         }
         for (CertificateSpec old : replaced) {
             uncovered(hosts(old).stream(), added)
@@ -80,7 +72,9 @@ ownPortsWarning().ifPresent(warnings::add);
         if (CertificateRegistry.isDue(added, now)) {
             warnings.add("It expires soon, so other certificates for its names are preferred.");
         } else {
-            listed(displacedBy(added)).ifPresent(hosts -> warnings.add("It will be served instead of the automatic certificate for " + hosts + "."));
+            listed(displacedBy(added))
+                    .ifPresent(hosts ->
+                            warnings.add("It will be served instead of the automatic certificate for " + hosts + "."));
         }
         if (!CertificateChains.isTrusted(added.chain())) {
             warnings.add("Browsers will not trust it, because its chain leads to no public CA."
@@ -110,11 +104,14 @@ ownPortsWarning().ifPresent(warnings::add);
         List<String> warnings = new ArrayList<>();
         listed(affected.stream().filter(host -> !CertificateNames.isLocal(host)))
                 .map(hosts -> tls.ordersCertificates()
-                        ? "Automatic certificates take over for " + hosts + ". If a domain has none yet, browsers refuse it until its order succeeds."
-                        : "Browsers then refuse " + hosts + " until you upload another certificate or turn on automatic ones.")
+                        ? "Automatic certificates take over for " + hosts
+                                + ". If a domain has none yet, browsers refuse it until its order succeeds."
+                        : "Browsers then refuse " + hosts
+                                + " until you upload another certificate or turn on automatic ones.")
                 .ifPresent(warnings::add);
         listed(affected.stream().filter(CertificateNames::isLocal))
-                .ifPresent(hosts -> warnings.add("Browsers then accept " + hosts + " only if they trust your local CA."));
+                .ifPresent(
+                        hosts -> warnings.add("Browsers then accept " + hosts + " only if they trust your local CA."));
         return warnings;
     }
 
@@ -138,13 +135,16 @@ ownPortsWarning().ifPresent(warnings::add);
             }
         }
         return listed(names.stream())
-                .map(sites -> "The http:// addresses of " + sites + " stop working, because their own ports change to HTTPS."
-                        + " To keep them, first set load-balancer-config.plain-ports to " + ports + " in the configuration file, and run 'scrimp reload'.");
+                .map(sites ->
+                        "The http:// addresses of " + sites + " stop working, because their own ports change to HTTPS."
+                                + " To keep them, first set load-balancer-config.plain-ports to " + ports
+                                + " in the configuration file, and run 'scrimp reload'.");
     }
 
     /** Returns whether a port stops answering plain HTTP, even with a redirect, when HTTPS is turned on. */
     private boolean changesToHttps(int port) {
-        List<Integer> standard = List.of(listen.port(), tls.redirect().port(), listen.httpsPort(), ListenerTlsPolicy.HTTPS_PORT);
+        List<Integer> standard =
+                List.of(listen.port(), tls.redirect().port(), listen.httpsPort(), ListenerTlsPolicy.HTTPS_PORT);
         return !standard.contains(port) && !tls.plainPorts().contains(port);
     }
 
@@ -162,5 +162,4 @@ ownPortsWarning().ifPresent(warnings::add);
     private static List<String> hosts(CertificateSpec certificate) {
         return CertificateNames.hosts(certificate.chain().get(0));
     }
-
 }

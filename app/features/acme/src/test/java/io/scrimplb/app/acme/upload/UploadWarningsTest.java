@@ -1,29 +1,31 @@
 package io.scrimplb.app.acme.upload;
 
-import org.junit.jupiter.api.Test;
-import javax.net.ssl.X509TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import java.security.KeyStore;
-import java.net.InetAddress;
-import java.util.stream.Stream;
-import java.util.Optional;
-import java.util.Set;
-import java.util.List;
-import java.time.Instant;
-import java.time.Clock;
-import io.scrimplb.app.platform.config.TlsConfig;
-import io.scrimplb.app.platform.certificates.CertificateEntry;
-import io.scrimplb.app.platform.certificates.CertificateSource;
-import io.scrimplb.proxy.spec.CertificateSpec;
-import io.scrimplb.app.platform.certificates.CertificateRegistry;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
-import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.roles.balancer.ListenDefaults;
-import io.scrimplb.app.model.application.Route;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.platform.certificates.CertificateEntry;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import java.net.InetAddress;
+import java.security.KeyStore;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Test;
+
 class UploadWarningsTest {
-    private final TestCertificateAuthority authority = TestCertificateAuthority.root("root").intermediate("issuer");
+    private final TestCertificateAuthority authority =
+            TestCertificateAuthority.root("root").intermediate("issuer");
     private final CertificateRegistry registry = new CertificateRegistry(Clock.systemUTC());
     private final CertificateSpec wildcard = issue("*.example.com");
 
@@ -70,12 +72,23 @@ class UploadWarningsTest {
 
         assertThat(warnings(false, sites).forUpload(wildcard, List.of()).toString())
                 .contains("addresses of ip, nas stop", "plain-ports to [8081, 8082, 8083]");
-        assertThat(warnings(true, sites).forUpload(wildcard, List.of()).toString()).doesNotContain("plain-ports");
+        assertThat(warnings(true, sites).forUpload(wildcard, List.of()).toString())
+                .doesNotContain("plain-ports");
     }
 
     private UploadWarnings warnings(boolean acme, ApplicationStatus... sites) {
-        var ordering = new TlsConfig.Ordering(acme ? Optional.of("me@example.com") : Optional.empty(), Optional.empty());
-        var tls = new TlsConfig(List.of(), false, ordering, Optional.empty(), TlsConfig.Redirect.DEFAULT, List.of(8081), false, true, false);
+        var ordering =
+                new TlsConfig.Ordering(acme ? Optional.of("me@example.com") : Optional.empty(), Optional.empty());
+        var tls = new TlsConfig(
+                List.of(),
+                false,
+                ordering,
+                Optional.empty(),
+                TlsConfig.Redirect.DEFAULT,
+                List.of(8081),
+                false,
+                true,
+                false);
         var listen = new ListenDefaults(InetAddress.getLoopbackAddress(), 80, 443);
         return new UploadWarnings(registry, tls, listen, List.of(sites), Instant.now());
     }
@@ -85,7 +98,8 @@ class UploadWarningsTest {
     }
 
     private void install(CertificateSource source, CertificateSpec... certificates) {
-        registry.replace(source, Stream.of(certificates).map(CertificateEntry::of).toList());
+        registry.replace(
+                source, Stream.of(certificates).map(CertificateEntry::of).toList());
     }
 
     private CertificateSpec issue(String host) {

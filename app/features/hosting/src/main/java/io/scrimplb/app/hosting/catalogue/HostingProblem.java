@@ -184,7 +184,7 @@ public enum HostingProblem implements ProblemCode {
                     + settingHint("Add any other entry point, and replace each \"CHOICE\" with {choices}."
                             + " An entry point that only your LAN or VPN could reach needs an allow list."
                             + " One that redirects to another needs the same filters as that one."
- + " A router that names no entry point is on all that you list. "))),
+                            + " A router that names no entry point is on all that you list. "))),
     CONTAINER_ENTRY_POINTS_DIFFER(error(
             "docker",
             "A container on {machine} was refused",

@@ -140,7 +140,9 @@ record ContainerLabels(
             }
             ApplicationLabels.placeholder(container.name(), labels).ifPresent(closed::add);
         });
-        List<String> published = applications.stream().flatMap(labelled -> labelled.config().domains().stream()).toList();
+        List<String> published = applications.stream()
+                .flatMap(labelled -> labelled.config().domains().stream())
+                .toList();
         Optional<String> lost = traefikLabels
                 .restriction(config, shared, published)
                 .filter(label -> !fromTraefik || overrides(own, traefik))

@@ -1,7 +1,5 @@
 package io.scrimplb.app.hosting.containers;
 
-import java.util.Collections;
-import java.util.HashSet;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -17,7 +15,9 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -89,16 +89,15 @@ final class TraefikLabels {
     /** Matches the keys of a service that are known not to restrict access. */
     static final Pattern OPEN_SERVICE_KEY =
             Pattern.compile("loadbalancer\\.(server\\.(port|scheme|url|weight|preservepath|tls)"
- + "|serverstransport|strategy|passhostheader|terminationdelay"
- + "|((passive)?healthcheck|sticky|responseforwarding|proxyprotocol)(\\..+)?)");
+                    + "|serverstransport|strategy|passhostheader|terminationdelay"
+                    + "|((passive)?healthcheck|sticky|responseforwarding|proxyprotocol)(\\..+)?)");
 
     /** Matches the labels outside of routers that are known not to restrict access, including those of Traefik 1. */
-    private static final Pattern OPEN_LABEL = Pattern.compile(
-            "traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
-                    + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
-                    + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
-                    + "|([^.]+\\.)?(port|protocol|weight|backend(\\..*)?"
- + "|frontend\\.(passhostheader|passtlscert|priority|(errors|headers|redirect)\\..*)))");
+    private static final Pattern OPEN_LABEL = Pattern.compile("traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
+            + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
+            + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
+            + "|([^.]+\\.)?(port|protocol|weight|backend(\\..*)?"
+            + "|frontend\\.(passhostheader|passtlscert|priority|(errors|headers|redirect)\\..*)))");
 
     private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp|udp)\\.routers\\.[^.]+\\.(.+)");
 
@@ -302,7 +301,8 @@ final class TraefikLabels {
      */
     Optional<String> restriction(DockerConfig config, Shared shared, List<String> published) {
         return container.labels().entrySet().stream()
-                .filter(label -> !label.getKey().matches("(?i)traefik\\.http\\.routers\\.[^.]+\\.rule") || !leavesOpen(label.getValue(), published))
+                .filter(label -> !label.getKey().matches("(?i)traefik\\.http\\.routers\\.[^.]+\\.rule")
+                        || !leavesOpen(label.getValue(), published))
                 .filter(label -> restricts(
                         label.getKey().toLowerCase(Locale.ROOT),
                         label.getValue().strip(),
@@ -331,12 +331,15 @@ final class TraefikLabels {
      * name of a restricted one.
      */
     private boolean leavesOpen(String rule, List<String> domains) {
-        return !domains.isEmpty() && domains.stream().allMatch(domain -> switch (TraefikRule.coverage(rule, domain)) {
-            case ALL -> true;
-            case SOME -> false;
-            case NONE -> all("routers").values().stream()
-                    .anyMatch(router -> TraefikRule.coverage(router.getOrDefault("rule", ""), domain) == TraefikRule.Coverage.ALL);
-        });
+        return !domains.isEmpty()
+                && domains.stream().allMatch(domain -> switch (TraefikRule.coverage(rule, domain)) {
+                    case ALL -> true;
+                    case SOME -> false;
+                    case NONE ->
+                        all("routers").values().stream()
+                                .anyMatch(router -> TraefikRule.coverage(router.getOrDefault("rule", ""), domain)
+                                        == TraefikRule.Coverage.ALL);
+                });
     }
 
     /** A label may restrict access unless it is known not to. */
@@ -407,7 +410,8 @@ final class TraefikLabels {
     boolean usesAllEntryPoints() {
         return all("routers").isEmpty()
                 ? optsIn || !all("services").isEmpty()
-                : all("routers").values().stream().anyMatch(router -> entryPoints(router).isEmpty());
+                : all("routers").values().stream()
+                        .anyMatch(router -> entryPoints(router).isEmpty());
     }
 
     List<String> usedMiddlewares() {

@@ -32,10 +32,15 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
 
     /** Matches a condition on a header or the query, also in the syntax of Traefik 1. */
-    private static final Pattern SECRET = Pattern.compile("(?i)\\b((?:Header|Query)\\w*+)\\s*+(?:\\((?:`[^`]*+`|\"[^\"]*+\"|[^)])*+\\)?|:[^;]*+)");
+    private static final Pattern SECRET =
+            Pattern.compile("(?i)\\b((?:Header|Query)\\w*+)\\s*+(?:\\((?:`[^`]*+`|\"[^\"]*+\"|[^)])*+\\)?|:[^;]*+)");
 
     /** Which of a domain's requests a rule matches, in ascending order. */
-    enum Coverage { NONE, SOME, ALL }
+    enum Coverage {
+        NONE,
+        SOME,
+        ALL
+    }
 
     static final TraefikRule EVERYTHING = new TraefikRule(Set.of(), Set.of("/"));
 
@@ -98,7 +103,8 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         }
         return parse(operand)
                 .filter(parsed -> parsed.paths.contains("/"))
-                .map(parsed -> parsed.domains.isEmpty() || parsed.domains.contains(domain) ? Coverage.ALL : Coverage.NONE)
+                .map(parsed ->
+                        parsed.domains.isEmpty() || parsed.domains.contains(domain) ? Coverage.ALL : Coverage.NONE)
                 .orElse(Coverage.SOME);
     }
 

@@ -730,12 +730,20 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {RULE, "traefik.enable=true", RULE + "scrimp.domains=a.test", RULE + "R.a.entrypoints=https scrimp.domains=a.test", "traefik.frontend.entryPoints=http scrimp.domains=a.test"})
+    @ValueSource(
+            strings = {
+                RULE,
+                "traefik.enable=true",
+                RULE + "scrimp.domains=a.test",
+                RULE + "R.a.entrypoints=https scrimp.domains=a.test",
+                "traefik.frontend.entryPoints=http scrimp.domains=a.test"
+            })
     void theHintForAnEntryPointClosesNoOtherSite(String labels) throws Exception {
         run("home", "R.h.rule=Host(`home.test`) R.h.entrypoints=lan");
         run("web", labels);
         assertThat(advice().replace("\"lan\":\"CHOICE\"", "")).contains("CHOICE");
-        paste(advice().replace("\"lan\":\"CHOICE\"", "\"lan\":[{\"allow\":\"10.0.0.0/8\"}]").replace("\"CHOICE\"", "[]"));
+        paste(advice().replace("\"lan\":\"CHOICE\"", "\"lan\":[{\"allow\":\"10.0.0.0/8\"}]")
+                .replace("\"CHOICE\"", "[]"));
 
         run("web", labels);
 
@@ -751,7 +759,13 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"R.a.rule=Host(`a.test`)&&Header(`K`,`SECRET`)", "R.a.rule=HeadersRegexp(\"K\",\"(a)SECRET\")", "R.a.rule=Query(`k=SECRET`)", "traefik.frontend.rule=Headers:K,SECRET"})
+    @ValueSource(
+            strings = {
+                "R.a.rule=Host(`a.test`)&&Header(`K`,`SECRET`)",
+                "R.a.rule=HeadersRegexp(\"K\",\"(a)SECRET\")",
+                "R.a.rule=Query(`k=SECRET`)",
+                "traefik.frontend.rule=Headers:K,SECRET"
+            })
     void aSecretInARuleIsNotQuoted(String label) {
         run("web", label);
         assertThat(problems().toString()).contains("is not supported").doesNotContain("SECRET");
