@@ -722,7 +722,8 @@ class TraefikLabelsIT {
                     paste("{\"middlewares\": {\"%s\": %s}}"
                             .formatted(labels.get("R.a.middlewares"), new ObjectMapper().readTree(list)));
                 } else if (step.startsWith("choose:")) {
-                    String hint = filledIn(hints.get(0));
+                    // The owner knows that the entry point of the other sites is public.
+                    String hint = filledIn(hints.get(0)).replace("\"websecure\":\"CHOICE\"", "\"websecure\":[]");
                     String choice = found("(\\[[^;]*]) [a-z ]*" + step.substring(7), hint)
                             .get(0);
                     pasteHint(hint.replace("\"CHOICE\"", choice), loginUrl);

@@ -323,7 +323,7 @@ final class TraefikLabels {
                 .sorted()
                 .collect(Collectors.joining(", "));
         // Traefik creates a router for a container that has none.
-        return labels.isEmpty() ? "every traefik.* label" : labels;
+        return labels.isEmpty() ? PREFIX + "*" : labels;
     }
 
     /**
