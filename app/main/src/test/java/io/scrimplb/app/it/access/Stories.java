@@ -47,6 +47,8 @@ final class Stories {
             "define SITE /v1 FORM open; define SITE / FORM LOCK > " + LOSE.formatted("SITE /") + " > mend SITE /",
             "define SITE /shop (file|host) open; define SITE /shop/admin (file|host|label) LOCK > "
                     + LOSE.formatted("SITE /shop/admin") + " > (mend|reopen) SITE /shop/admin",
+            "define SITE /shop FORM open; define SITE /shop/admin (file|host) LOCK"
+                    + " > (hide|delete) SITE /shop/admin > (mend|reopen) SITE /shop/admin",
             "define APP FORM open > (stop|remove) SITE; intrude SITE > start SITE",
             "network SITE vpn; define APP (file|label) open > stop-vpn SITE; intrude SITE > (start SITE|network SITE own)",
             "move SITE lb1; add APP (open|LOCK) > (stop|remove) SITE; intrude SITE > start SITE",
@@ -76,8 +78,8 @@ final class Stories {
             "define APP FORM open; default file on > config lost > (config found|recover|rename APP keeping)",
             "move SITE lb1; define APP label (open|open|path); constraint on > (config lost|constraint off)"
                     + " > recreate SITE; calm; (define APP public open|protect APP whole|config found|reopen APP)",
-            "move SITE lb1; define APP (file|console) open; backup; (protect APP LOCK|override APP on lb1)"
-                    + " > kill lb2; restore same-disk >",
+            "move SITE lb1; define APP (file|console) open; backup; protect APP LOCK > kill lb2; restore same-disk >",
+            "define APP FORM open; backup; override APP on lb1 > kill lb2; restore same-disk >",
             "define APP FORM open; backup; default (file|console) on > kill lb2; restore same-disk >",
             "(join lb2|); define APP FORM LOCK; backup; override APP on lb1"
                     + " > restore (new-disk|new-disk|same-disk); rename APP dropping >",
