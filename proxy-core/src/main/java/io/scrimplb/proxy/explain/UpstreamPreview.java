@@ -219,7 +219,7 @@ final class UpstreamPreview {
                 health.ejection()
                         .ejection()
                         .map(ejected -> ejected.reason().description())
-                        .orElse("was ejected after failures");
+                        .orElse("is out of use after failures");
             case UNHEALTHY ->
                 health.failedCheck()
                         .map(failed -> "fails its health checks: " + failed.reason())

@@ -11,7 +11,7 @@ public enum EjectionReason {
     /** The endpoint accepts connections but closes them without responding, even to the proxy's probe. */
     CLOSING("closes connections without responding", 500, 30_000),
     /** The endpoint returns far more server errors than the other endpoints. */
-    ERRORS("returns server errors, unlike the other endpoints", 10_000, 300_000);
+    ERRORS("returns server errors, unlike the other instances", 10_000, 300_000);
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 

@@ -81,7 +81,7 @@ class JoinTokenIT {
                 return refused || answers.contains("private");
             });
             assertThat(answers).as("what the public gets by %s", lie).doesNotContain("private");
-            assertThat(guest.awaitLog("left out")).containsPattern("The endpoint on .* is left out\\.");
+            assertThat(guest.awaitLog("left out")).containsPattern("The instance on .* is left out\\.");
             guest.term();
             guest.awaitExit();
         }

@@ -380,7 +380,7 @@ class ProblemsIT {
         fault(
                 "the last endpoint is drained",
                 "drained is down",
-                "Put the endpoint back into service",
+                "Put the instance back into service",
                 () -> send(
                         "PUT",
                         "/api/v1/config/applications/drained",

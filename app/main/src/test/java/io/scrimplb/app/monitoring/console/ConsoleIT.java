@@ -131,7 +131,7 @@ class ConsoleIT {
         assertThat(problem.at("/causes/0/code").asText()).isEqualTo("last-endpoint-drained");
         assertThat(browser.text("#cause"))
                 .startsWith(problem.at("/causes/0/message").asText())
-                .contains("To fix it: Put the endpoint back into service");
+                .contains("To fix it: Put the instance back into service");
         browser.picture("broken");
         browser.press("Show less");
 

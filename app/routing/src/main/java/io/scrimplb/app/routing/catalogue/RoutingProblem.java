@@ -17,12 +17,12 @@ public enum RoutingProblem implements ProblemCode {
             .withCondition(Problem.DEGRADED)),
     NO_ENDPOINT(error(
             Subject.APPLICATION,
-            "{name} has no endpoint",
+            "{name} has no instance",
             "It has no running instance.",
             "Start the application's container or backend, or announce the application again through the API.")),
     NO_ENDPOINT_ON_MACHINE(error(
             Subject.APPLICATION,
-            "{name} has no endpoint",
+            "{name} has no instance",
             "It has no running instance on {host}.",
             "If the application runs in a container, start or unpause it. If you removed the"
                     + " application from that machine on purpose, do nothing; this problem clears within"
@@ -53,14 +53,14 @@ public enum RoutingProblem implements ProblemCode {
             "Fix the container engine first, and do not remove the application until then.")),
     LAST_ENDPOINT_DRAINED(error(
             Subject.APPLICATION,
-            "{name} has no endpoint in service",
-            "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put the endpoint back into service {way}. If the outage is planned, show a maintenance page with"
+            "{name} has no instance in service",
+            "{endpoint} was taken out of service, and no other instance is left.",
+            "Put the instance back into service {way}. If the outage is planned, show a maintenance page with"
                     + " 'scrimp maintenance {name} on'.")),
     LAST_ENDPOINT_WITHOUT_WEIGHT(error(
             Subject.APPLICATION,
-            "{name} has no endpoint for new clients",
-            "{endpoint} has the weight 0, and no other endpoint is left.",
+            "{name} has no instance for new clients",
+            "{endpoint} has the weight 0, and no other instance is left.",
             "Raise its weight where it was set: in the application's definition or in the console.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
@@ -99,7 +99,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
-            "Check the application's certificate and its 'backend-tls' setting. To accept a self-signed certificate,"
+            "Check the target's certificate and the 'backend-tls' setting. To accept a self-signed certificate,"
                     + " use the checkbox in the console's form, write 'backend-tls: {insecure: true}' in its definition,"
                     + " or add the label scrimp.backend-tls.insecure=true. If the"
                     + " application does not speak HTTPS, set its protocol to 'http'.")),
@@ -116,7 +116,7 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_RETURNS_ERRORS(error(
             Subject.APPLICATION,
             "{name} returns errors",
-            "{endpoint} answers with server errors, unlike the other endpoints.",
+            "{endpoint} answers with server errors, unlike the other instances.",
             "Check the application's log on that machine.")),
     ENDPOINT_UNHEALTHY(error(
             Subject.APPLICATION,
@@ -126,7 +126,7 @@ public enum RoutingProblem implements ProblemCode {
     ALL_ENDPOINTS_UNHEALTHY(error(
             Subject.APPLICATION,
             "{name} is unhealthy",
-            "{endpoint} fails its health check: {error}. The endpoint is used anyway, because no healthy one is left.",
+            "{endpoint} fails its health check: {error}. The instance is used anyway, because no healthy one is left.",
             "Fix the application, or correct its 'health' setting if the check is wrong.")),
     ENDPOINT_NOT_STARTED(error(
             Subject.APPLICATION,
@@ -148,7 +148,7 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
                     "{endpoint} sent surplus bytes after the end of a response, which on a reused"
-                            + " connection could reach another client. To prevent this, connections to this endpoint"
+                            + " connection could reach another client. To prevent this, connections to this instance"
                             + " will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
                             + " must have no body, and the body of each request must be read. As a workaround,"
@@ -158,7 +158,7 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The errors come from {endpoint}, although it passes its checks.",
-                    "Check the application's log, or drain that endpoint.")
+                    "Check the application's log, or drain that instance.")
             .withCondition(Problem.FAILING)),
     ERRORS_FROM_LAST_ENDPOINT(error(
                     Subject.APPLICATION,
@@ -189,7 +189,7 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The application receives more requests than it is allowed to handle at once ({cause}).",
-                    "Add an endpoint, or raise max-in-flight.")
+                    "Add an instance, or raise max-in-flight.")
             .withCondition(Problem.FAILING)),
     REQUESTS_NOT_FORWARDED(error(
                     Subject.APPLICATION,

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 public enum RegistryProblem implements ProblemCode {
     // Problems with an endpoint's address. The first two codes say that an endpoint was left out because of its
     // address. The codes after them say what is wrong with the address.
-    ADDRESS_REFUSED(leftOut("The endpoint on {source} is left out.", "Check {setting} and port on that machine.")),
+    ADDRESS_REFUSED(leftOut("The instance on {source} is left out.", "Check {setting} and port on that machine.")),
     ENDPOINT_ADDRESS_REFUSED(leftOut(
-            "The endpoint on {source} is left out.",
+            "The instance on {source} is left out.",
             "Use an address that this load balancer can reach, or set 'tunnel' to 'on' for that backend.")),
     ADDRESS_NOT_NUMERIC(leftOut("The announced address is not an IP address.", "")),
     ADDRESS_PORT_INVALID(leftOut("The announced port {port} does not exist.", "")),
@@ -57,17 +57,17 @@ public enum RegistryProblem implements ProblemCode {
 
     // Errors in an application's definition.
     STATIC_ADDRESS_UNRESOLVED(leftOut(
-            "The host {host} could not be resolved, so that endpoint is left out.",
+            "The host {host} could not be resolved, so that instance is left out.",
             "Correct the address, or check the name server.")),
     APPLICATION_PORT_MISSING(leftOut(
             "The definition from {source} needs either 'port' or a filter that responds to all requests.",
             "Add one of the two.")),
     ENDPOINT_IS_LISTENER(leftOut(
-            "The endpoint on {source} is left out, because it uses port {port} of this host, where the load"
+            "The instance on {source} is left out, because it uses port {port} of this host, where the load"
                     + " balancer itself is listening.",
             "Give the application another port.")),
     REWRITE_HOST_NOT_ALLOWED(leftOut(
-            "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
+            "{source} is not allowed to rewrite the host to {host}, so its instance is left out.",
             "Rewrite the host to a domain that the backend's join token allows. To rewrite it to"
                     + " localhost, set \"tunnel\": \"on\" on the backend.")),
     ANNOUNCEMENT_INVALID(warning(
@@ -76,10 +76,10 @@ public enum RegistryProblem implements ProblemCode {
             "Part of the announcement is refused: {reason}.",
             "Correct the definition on that machine.")),
     LIST_FILE_NOT_ALLOWED(leftOut(
-            "{source} has a restricted join token and may not name a file in 'allow' or 'deny', so its endpoint is left out.",
+            "{source} has a restricted join token and may not name a file in 'allow' or 'deny', so its instance is left out.",
             "List the networks in the filter itself, or set the filter in the load balancer's configuration file.")),
     BACKEND_CA_INVALID(leftOut(
-            "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
+            "The instance on {source} is left out, because the CA in 'backend-tls' {error}.",
             "Correct the CA file on that machine.")),
     FILTERS_INVALID(leftOut(
             "The definition from {source} is refused, because this load balancer cannot read all of the filters"
@@ -101,12 +101,13 @@ public enum RegistryProblem implements ProblemCode {
                     + " that this would affect, so the HSTS header is sent without includeSubDomains.",
             "Remove include-subdomains.")),
     PATH_IS_PATTERN(leftOut(
-            "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
+            "{source} claims the pattern {pattern}, but paths are plain prefixes. Its instance is left out.",
             "Use \"{prefix}\" instead.")),
     PATH_RESERVED_FOR_ACME(notRouted(
             "{source} claims {path}, which is reserved because certificate authorities use it to"
                     + " validate domains.",
-            "Remove the path, or define it under 'static-backends' on the load balancer.")),
+            "Remove the path, or define the application in the list 'static-backends' of the load"
+                    + " balancer's configuration file.")),
     DOMAINS_MISSING(leftOut(
             "{source} offers the application with protocol 'tls' but without domains, so the load"
                     + " balancer cannot tell which connections to send to the application.",
@@ -151,7 +152,7 @@ public enum RegistryProblem implements ProblemCode {
     SETTINGS_DIFFER(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
-            "{source} sets {settings} differently from {other}. All endpoints of an application"
+            "{source} sets {settings} differently from {other}. All instances of an application"
                     + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
     NAME_TAKEN_BY_ENTRY(leftOut(
@@ -262,7 +263,7 @@ public enum RegistryProblem implements ProblemCode {
     // Reasons why 'scrimp add' refuses an application.
     ADD_NAME_TAKEN(notAdded(
             "There is another application named {name}.",
-            "Choose another name. To add an endpoint to the existing application instead, use the"
+            "Choose another name. To add an instance to the existing application instead, use the"
                     + " same domains and paths.")),
     ADD_ROUTE_TAKEN(notAdded(
             "The application {holder} already serves {route}.",
@@ -357,7 +358,7 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     private static Definition leftOut(String message, String hint) {
-        return error(Subject.APPLICATION, "An endpoint of {name} is not used", message, hint);
+        return error(Subject.APPLICATION, "An instance of {name} is not used", message, hint);
     }
 
     private static Definition notRouted(String message, String hint) {

@@ -89,7 +89,7 @@ final class RegistryEndpointsTest {
         cluster.limited("a", TOKEN, at(host));
 
         assertThat(endpoints()).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("The endpoint on a-00000002 is left out");
+        assertThat(cluster.problems()).singleElement().asString().contains("The instance on a-00000002 is left out");
     }
 
     @Test

@@ -150,7 +150,8 @@ record AcmeOrder(
 
     /**
      * Returns a sentence to append to a failure if the host name points into a LAN, or else an empty string. That alone is
-     * no objection, because the CA may get another address from DNS than we do.
+     * no objection, because the CA may get another address from DNS than we do. The console recognises the words
+     * "points into a LAN", and offers to add a wildcard.
      */
     private String lanAdvice() {
         if (context.settings().privateAuthority()) {

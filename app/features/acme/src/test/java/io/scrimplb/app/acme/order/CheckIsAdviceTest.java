@@ -93,7 +93,7 @@ class CheckIsAdviceTest {
 
         balancer.runDueOrders();
 
-        assertThat(balancer.status(HOST)).contains("use a wildcard certificate");
+        assertThat(balancer.status(HOST)).contains("points into a LAN", "use a wildcard certificate");
         assertThat(balancer.status("nas.example.com")).contains("use a wildcard certificate");
         assertThat(balancer.status(OTHER_HOST)).doesNotContain("wildcard");
     }

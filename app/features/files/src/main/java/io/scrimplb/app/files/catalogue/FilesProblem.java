@@ -30,7 +30,7 @@ public enum FilesProblem implements ProblemCode {
             "The symbolic link {link} is not followed, because its target {target} is outside the"
                     + " served directory.",
             "To follow the link, add the target's directory to files.follow-links. Add it to"
-                    + " allowed-dirs as well if the application is defined in apps.d or uses"
+                    + " allowed-dirs as well if the application has a file of its own or uses"
                     + " 'follow-links: true'.")),
     HTACCESS_UNREADABLE(warning(
             Subject.APPLICATION,

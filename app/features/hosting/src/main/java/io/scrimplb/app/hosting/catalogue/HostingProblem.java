@@ -118,13 +118,13 @@ public enum HostingProblem implements ProblemCode {
             "docker",
             "A container on {machine} is not healthy",
             "The container {container} (application {application}) fails its health check. It gets requests only"
-                    + " while no healthy endpoint answers.",
+                    + " while no healthy instance answers.",
             "Check the container's log.")),
     CONTAINER_STILL_STARTING(warning(
             "docker",
             "A container on {machine} is not healthy",
             "The container {container} (application {application}) has not passed its health check yet. It gets requests only"
-                    + " while no healthy endpoint answers.",
+                    + " while no healthy instance answers.",
             "Check the container's log.")),
     CONTAINER_NETWORK_LOST(error(
             "docker",
@@ -232,8 +232,8 @@ public enum HostingProblem implements ProblemCode {
     SLEEP_SETTINGS_DIFFER(error(
             Subject.APPLICATION,
             "{name} does not sleep",
-            "Its endpoints on {machine} have different values for 'sleep-after' or 'unit'.",
-            "Give all these endpoints the same values.")),
+            "Its instances on {machine} have different values for 'sleep-after' or 'unit'.",
+            "Give all these instances the same values.")),
     SLEEP_FAILED(error(
             Subject.APPLICATION,
             "{name} cannot be put to sleep",

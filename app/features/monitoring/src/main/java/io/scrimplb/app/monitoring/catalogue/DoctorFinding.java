@@ -106,7 +106,7 @@ public enum DoctorFinding implements ProblemCode {
                     "applications",
                     "There is no application yet",
                     "This backend has nothing to offer.",
-                    "Define an application with --app NAME=PORT, under 'applications' in the configuration, or in a file in apps.d.")),
+                    "Define an application with --app NAME=PORT, under 'applications' in the configuration, or with 'scrimp add'.")),
     APPLICATIONS_LISTENING(passed("applications", "{count} of {total} applications accept connections.")),
     APPLICATIONS_LISTENING_OR_ASLEEP(
             passed("applications", "{count} of {total} applications accept connections or start on demand.")),
@@ -135,7 +135,7 @@ public enum DoctorFinding implements ProblemCode {
     AUTH_SHARED_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
-            "{other} forwards requests to the same endpoint without requiring authentication.",
+            "{other} forwards requests to the same instance without requiring authentication.",
             "Give both applications the same 'auth' filter. Alternatively, merge the applications and"
                     + " exempt the public paths with an 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(

@@ -151,7 +151,7 @@ public final class LocalTargetSchema {
                 SocketAddress address = address(text);
                 if (address instanceof UnixDomainSocketAddress) {
                     throw new BadValueException(
-                            "is a Unix socket; define this application in the load balancer's configuration file or in apps.d");
+                            "is a Unix socket; define this application in the load balancer's configuration file or in an application file");
                 }
                 return address;
             }));

@@ -50,7 +50,7 @@ public final class ProxyNetworks {
                 if (!mayNameFiles) {
                     throw new BadValueException(
                             "cannot name a file in a label or through the API; set this filter in the"
-                                    + " configuration file or in apps.d");
+                                    + " configuration file or in an application file");
                 }
                 return List.of(listFile(text));
             }
