@@ -116,7 +116,7 @@ public final class Browser implements AutoCloseable {
     private List<WebElement> buttonsWith(String text) {
         return (List<WebElement>) driver.executeScript(
                 "return [...document.querySelectorAll('dialog[open]').length ? document.querySelectorAll('dialog[open] button')"
-                        + " : document.querySelectorAll('button, a.button')]"
+                        + " : document.querySelectorAll('button, a.button, .tools a')]"
                         + ".filter(one => `${one.innerText} ${one.ariaLabel}`.includes(arguments[0]))",
                 text);
     }

@@ -51,9 +51,10 @@ class ConsoleFormsIT {
         browser.awaitText(DIALOG, "shop.example.com, www.shop.example.com");
         assertThat(browser.text(DIALOG)).contains("Valid until", "turns on HTTPS", "blog.example.com");
         inspect("upload-checked");
-        activate("Upload");
+        activate("Upload anyway");
         browser.awaitText("#notice", "saved");
         browser.awaitText("#certificates", "Uploaded");
+        browser.awaitText("#certificates tr:has(.mark.warning)", "blog.example.com");
         inspect("upload-listed");
 
         activate("Replace…");
@@ -65,9 +66,11 @@ class ConsoleFormsIT {
         activate("Replace");
         browser.awaitText("#certificates", "*.example.com");
         assertThat(browser.text("#certificates")).doesNotContain("shop.example.com");
+        browser.awaitNoLine("#certificates", "blog.example.com");
 
         activate("Remove…");
         browser.awaitText(DIALOG, "turns off HTTPS");
+        assertThat(browser.text(":focus")).isEqualTo("Cancel");
         inspect("upload-remove");
         activate("Remove");
         browser.awaitText("#certificates", "There are no certificates");

@@ -113,12 +113,16 @@ class ConsoleIT {
 
     @Test
     @Order(4)
-    void aProblemIsTheHeadlineInTheWordsOfTheLoadBalancerUntilItIsCured() throws Exception {
+    void aProblemIsInItsRowOrElseInTheBannerUntilItIsCured() throws Exception {
         List<String> addresses = cluster.add("gone");
         cluster.send("PATCH", "config/applications/gone", """
                 {"endpoints": {"%s": {"state": "disabled"}, "%s": {"state": "disabled"}}}""".formatted(addresses.get(0), addresses.get(1)));
 
-        browser.awaitText("#headline", "gone");
+        browser.awaitText("#applications .note", "No instance is in service");
+        assertThat(browser.text(".banner")).isEmpty();
+
+        go("/?filter=blog");
+        browser.awaitText(".banner", "gone");
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
         browser.awaitText("#headline", problem.path("summary").asText());
@@ -150,14 +154,21 @@ class ConsoleIT {
         }
         browser.size(360, 640, true);
         try {
+            go("/");
+            browser.awaitText("#state", "3 problems");
+            assertThat(browser.text("#applications tbody tr")).contains("2 instances", "Public", "No requests");
+            assertThat(browser.pixels("#applications .note p", "height")).isLessThan(24);
+            assertThat(browser.text("#applications .note a")).isEqualTo("Fix");
+            assertThat(browser.pixels("#applications .note a", "right")).isLessThan(360);
+            assertThat(browser.barriers()).isEmpty();
+
+            go("/?filter=blog");
             browser.awaitText(".hero", "and 2 more");
             assertThat(browser.pixels(".hero", "height")).isLessThan(56);
             assertThat(browser.pixels("#applications", "top") - browser.pixels(".hero", "bottom"))
                     .isBetween(0L, 20L);
             assertThat(browser.pixels("#applications tbody tr", "bottom")).isLessThan(640);
             assertThat(browser.pixels(".hero button", "right")).isLessThan(360);
-            assertThat(browser.text("#applications tbody tr")).contains("2 instances", "Public", "No requests");
-            assertThat(browser.pixels("#applications .note p", "height")).isLessThan(24);
             assertThat(browser.barriers()).isEmpty();
 
             browser.press("and 2 more");

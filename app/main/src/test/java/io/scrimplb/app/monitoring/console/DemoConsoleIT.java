@@ -35,6 +35,8 @@ class DemoConsoleIT {
             String before = browser.text("#endpoints .gauge");
             Browser.until(
                     "the load changes", () -> !browser.text("#endpoints .gauge").equals(before));
+            browser.awaitText("#settings", "3 API announcements");
+            assertThat(browser.text("#settings")).doesNotContain("jobs@");
             assertThat(browser.barriers()).isEmpty();
             browser.picture("drf");
 

@@ -80,6 +80,7 @@ class ManagingSitesIT {
 
         browser.type("form input", "cloud.test");
         browser.awaitNoLine("form", "Your email address");
+        assertThat(browser.text("form")).contains("HTTPS: certificate of the local CA");
         assertThat(browser.pixels("form", "bottom")).isLessThanOrEqualTo(HEIGHT);
         browser.press("Add application");
         awaitStatus("cloud", 200);
@@ -197,7 +198,7 @@ class ManagingSitesIT {
 
         browser.press("Save");
         browser.press("Delete the password");
-        browser.awaitText("#settings", "tcp");
+        browser.awaitText("#settings", "Raw TCP");
         assertThat(machine.send("GET", "config/static-backends/raw", "")).doesNotContain("anna");
     }
 
@@ -212,7 +213,7 @@ class ManagingSitesIT {
                     "[name=target]", "https://127.0.0.1:" + server.getAddress().getPort());
             browser.click("[name=selfSigned]");
             browser.press("Add application");
-            browser.awaitText("#settings", "backend-tls.insecure");
+            browser.awaitText("#settings", "Self-signed certificate");
             awaitStatus("nas", 204);
 
             browser.press("Edit");
@@ -222,7 +223,8 @@ class ManagingSitesIT {
                     .atMost(PATIENCE)
                     .until(() -> machine.request("nas", "/") != 204
                             && machine.send("GET", "problems", "").contains("self-signed"));
-            browser.awaitText(".hero", "self-signed");
+            browser.awaitText(".hero", "choose Edit and tick");
+            browser.click(".hero summary");
             String hint = browser.text(".hero code");
 
             browser.press("Edit YAML");
@@ -235,6 +237,18 @@ class ManagingSitesIT {
             awaitStatus("nas", 204);
         } finally {
             server.stop(0);
+        }
+    }
+
+    @Test
+    void theThemeButtonFollowsTheSystem() {
+        go("");
+        browser.awaitText("footer", "Use dark colours");
+        browser.preferColours("dark");
+        try {
+            browser.awaitText("footer", "Use light colours");
+        } finally {
+            browser.preferColours("light");
         }
     }
 

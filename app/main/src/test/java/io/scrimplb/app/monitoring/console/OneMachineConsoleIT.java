@@ -55,7 +55,7 @@ class OneMachineConsoleIT {
             browser.picture("one-machine");
             assertThat(file).hasContent(text + "allow: [192.0.2.0/24]\n");
             assertThat(browser.text("#settings"))
-                    .contains("allow", "X-Frame-Options")
+                    .contains("Only from", "X-Frame-Options")
                     .doesNotContain("filters[");
             browser.click("#settings summary");
             assertShowsWithoutClusterTerms(browser, "#settings", "first-byte");

@@ -80,7 +80,7 @@ record CanaryTrial(
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;
         if (!own.fit() || (good && fitFor.compareTo(rules.stepTime()) < 0)) {
-            return undecided("an endpoint was recently unavailable; the roll-out is paused until this version has"
+            return undecided("an instance was recently unavailable; the roll-out is paused until this version has"
                     + " been fully healthy for as long as one step of the roll-out lasts (step-time)");
         }
         return verdict;

@@ -160,7 +160,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
      * @param serving the exact version strings that the proxy is using
      */
     public RolloutPlan withStandIns(Set<String> serving) {
-        String why = "serves temporarily, because the endpoints of " + current + " are unavailable";
+        String why = "serves temporarily, because the instances of " + current + " are unavailable";
         return new RolloutPlan(
                 current,
                 versions.stream()

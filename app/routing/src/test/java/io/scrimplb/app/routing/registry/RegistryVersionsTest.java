@@ -288,7 +288,7 @@ class RegistryVersionsTest {
                         .plan()
                         .versions())
                 .extracting(RolloutPlan.Entry::sentence)
-                .contains("2.5.1 serves temporarily, because the endpoints of 2.4.2 are unavailable");
+                .contains("2.5.1 serves temporarily, because the instances of 2.4.2 are unavailable");
     }
 
     private void startBoth() {

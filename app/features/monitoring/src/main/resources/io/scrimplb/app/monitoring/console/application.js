@@ -3,11 +3,14 @@
 import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
 import { DailyUsage, TrafficCard } from './charts.js';
+import { load as loadForm } from './editor-plan.js';
 import { RecentEvents } from './events.js';
 import {
   certificateFault,
   instanceName,
   isHttp,
+  needsWildcard,
+  PROTOCOLS,
   Protection,
   Routes,
   stateOf,
@@ -33,8 +36,11 @@ import {
   Table,
   useCanChange,
   useContext,
+  useEffect,
   useResource,
+  useState,
 } from './ui.js';
+import { addWildcard } from './wildcards.js';
 
 /** @import { Decision } from './actions.js' */
 /** @import { ApplicationProps, Unit } from './facts.js' */
@@ -44,6 +50,26 @@ import {
 
 const LIVE = 1000; // ms between two readings while the page shows CPU and memory
 const GIGABYTE = 2 ** 30; // as the sizes of machines are given
+
+/**
+ * The words of the forms for the common keys and for their values. Other settings are shown as YAML has them.
+ *
+ * @type {Record<string, [name: string, values?: Record<string, string>]>}
+ */
+const SETTING_WORDS = {
+  protocol: ['Target speaks', PROTOCOLS],
+  'backend-tls.insecure': ['Self-signed certificate', { true: 'accepted', false: 'refused' }],
+  'backend-tls.server-name': ["Target's TLS name"],
+  allow: ['Only from', { private: 'private networks' }],
+  deny: ['Never from', { private: 'private networks' }],
+  auth: ['Login'],
+  headers: ['Headers'],
+  redirect: ['Redirect'],
+  'health.path': ['Health check path'],
+  'health.interval': ['Health check every'],
+  'balance.policy': ['Balancing', { drf: 'DRF' }],
+  'balance.costs': ['Costs of requests'],
+};
 
 /** @param {Api.Endpoint} endpoint */
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
@@ -109,9 +135,10 @@ const hasLoad = ({ endpoints }) => endpoints.some(endpoint => endpoint.load);
  * @param {number} share more than 1 if the requests need more than there is
  * @param {number} size
  * @param {string} unit
+ * @param {number} otherShare the share of the other resource; DRF levels the greater of the two
  */
-const gauge = (share, size, unit) => html`
-  <div class="meter gauge ${share >= 0.9 ? 'warning' : ''}">
+const gauge = (share, size, unit, otherShare) => html`
+  <div class="meter gauge ${share < otherShare ? 'lesser' : 'dominant'} ${share >= 0.9 ? 'warning' : ''}">
     <span>${(share * size).toFixed(1)} of ${Number(size.toFixed(1))} ${unit}</span><span>${percent(share)}</span>
     <i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i>
   </div>`;
@@ -138,9 +165,7 @@ function Endpoints({ application }) {
         ${text}…
       </button>`;
   }
-  const policy = html`
-    <p class="dim">Each request goes to the instance whose scarcer resource, CPU or memory, then has the most room
-      (DRF). The bars show the estimates by which this is decided.</p>`;
+  const policy = html`<p class="dim">DRF keeps each instance's busiest resource about level (estimated).</p>`;
   const balancing = html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`;
   return html`
     <${Card} id="endpoints" title="Instances" tools=${canChange && several && balancing}>
@@ -156,10 +181,13 @@ function Endpoints({ application }) {
                 html`<small>${endpointState(one, application)[1]}</small>`,
               ),
           ],
-          hasLoad(application) && ['CPU in use', ({ load }) => load && gauge(load.cpu, load.cores, 'cores')],
+          hasLoad(application) && [
+            'CPU in use',
+            ({ load }) => load && gauge(load.cpu, load.cores, 'cores', load.memory),
+          ],
           hasLoad(application) && [
             'Memory in use',
-            ({ load }) => load && gauge(load.memory, load['memory-bytes'] / GIGABYTE, 'GB'),
+            ({ load }) => load && gauge(load.memory, load['memory-bytes'] / GIGABYTE, 'GB', load.cpu),
           ],
           ['Now', one => activity(one, unitOf(application))],
           endpoints.some(one => one.version) && ['Version', one => one.version],
@@ -252,6 +280,12 @@ function settingRows(values, endpoints) {
   return [...rows.values()];
 }
 
+/** @type {(row: SettingRow) => SettingRow} */
+function inFormWords(row) {
+  const [name, values = {}] = SETTING_WORDS[row.name] ?? [row.name];
+  return { ...row, name, texts: row.texts.map(text => (Object.hasOwn(values, text) ? values[text] : text)) };
+}
+
 /**
  * The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
  *
@@ -259,6 +293,7 @@ function settingRows(values, endpoints) {
  * @param {Api.Endpoint[]} endpoints
  */
 function settingName(key, endpoints) {
+  if (key.endsWith('max-ejected')) return `${key} (share of instances that failures may take out of use)`;
   const [, address, setting] = key.match(/^endpoints\.(.+)\.(state|weight)$/) ?? [];
   return address ? `${setting} of ${endpoints.find(endpoint => endpoint.address === address)?.label || address}` : key;
 }
@@ -276,6 +311,18 @@ const inWords = origin =>
     .replace(/^defaults\/applications$/, 'set for all applications');
 
 /**
+ * Lists where an application is defined. Each announced instance has a lease of its own, so leases are folded.
+ *
+ * @param {string[]} places
+ */
+function definedIn(places) {
+  const leases = places.filter(place => place.startsWith('lease '));
+  const folded = html`
+    <details><summary>${plural(leases.length, 'API announcement')}</summary>${list(leases)}</details>`;
+  return [list(places.filter(place => !leases.includes(place)).map(inWords)), leases.length > 0 && folded];
+}
+
+/**
  * Where the application is defined, where it leads, its certificate, and each setting with its origin.
  *
  * @param {ApplicationProps} props
@@ -289,35 +336,77 @@ function Settings({ application }) {
     ] ?? [];
   const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values ?? [];
   /** @param {string} origin */
-  const isDefinition = origin => places.length === 1 && [origin, `document ${origin}`].includes(places[0].place);
+  const isDefinition = origin =>
+    (places.length === 1 && [origin, `document ${origin}`].includes(places[0].place)) ||
+    places.some(({ place }) => place.startsWith('lease ') && place.replace('lease', 'defined on') === origin);
   /** @type {Column<SettingRow>[]} */
   const columns = [
     ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && inWords(row.origin))],
     ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
   ];
-  /** @param {Api.EffectiveValue[]} shown */
+  const rows = settingRows(values, application.endpoints);
+  /** @param {SettingRow[]} shown */
   const table = shown =>
-    shown.length > 0 &&
-    html`<${Table} rows=${settingRows(shown, application.endpoints)} rowKey=${row => row.id} columns=${columns} />`;
-  const yaml = html`<a class="button" href="${applicationLink(name)}/yaml">Edit YAML</a>`;
+    shown.length > 0 && html`<${Table} rows=${shown} rowKey=${row => row.id} columns=${columns} />`;
+  const yaml = html`<a href="${applicationLink(name)}/yaml">Edit YAML</a>`;
   return html`
     <${Card} id="settings" title="Settings" tools=${useCanChange() && yaml}>
       <dl class="pairs">
         <dt>Name</dt><dd>${name}</dd>
         <dt>Leads to</dt><dd><${Target} application=${application} /></dd>
         ${certificate && html`<dt>Certificate</dt><dd>${certificateLink(certificate)}</dd>`}
-        ${places.length > 0 && html`<dt>Defined in</dt><dd>${list(places.map(({ place }) => inWords(place)))}</dd>`}
+        ${places.length > 0 && html`<dt>Defined in</dt><dd>${definedIn(places.map(({ place }) => place))}</dd>`}
       </dl>
-      ${table(values.filter(({ origin }) => origin !== 'default'))}
-      <${Fold} id="defaults" title="Defaults">${table(values.filter(({ origin }) => origin === 'default'))}<//>
+      ${table(rows.filter(({ origin }) => origin !== 'default').map(inFormWords))}
+      <${Fold} id="defaults" title="Defaults">${table(rows.filter(({ origin }) => origin === 'default'))}<//>
     <//>`;
+}
+
+/**
+ * Leads with the checkbox for a self-signed target, if the form of this application has it and it is not yet ticked.
+ *
+ * @param {{ problem: Api.Problem }} props
+ */
+function HandshakeAdvice({ problem }) {
+  const { session } = useContext(Shared);
+  const [canTick, setCanTick] = useState(false);
+  useEffect(() => {
+    if (session.role !== 'operator') return;
+    loadForm(problem.subject.name, session).then(
+      ({ values }) => setCanTick(values.place !== 'elsewhere' && !values.selfSigned),
+      () => setCanTick(false),
+    );
+  }, []);
+  if (!canTick) return html`<${Message} of=${problem} />`;
+  const hint = 'If the target is self-signed, choose Edit and tick “Accept a self-signed certificate”.';
+  return html`
+    <${Message} of=${{ message: problem.message, hint }} />
+    <details><summary>Other remedies</summary><${Message} of=${{ message: problem.hint }} /></details>`;
+}
+
+/** @param {Api.Problem} problem */
+const explain = problem =>
+  problem.causes?.length && problem.causes.every(({ code }) => code === 'endpoint-handshake-failed')
+    ? html`<${HandshakeAdvice} problem=${problem} />`
+    : html`<${Message} of=${problem} />`;
+
+/** @param {{ certificate: NonNullable<Api.Application['certificate']> }} props */
+function WildcardAdvice({ certificate }) {
+  const [, ...parent] = certificate.domain.split('.');
+  const add = () => addWildcard(true, parent.length > 1 ? `*.${parent.join('.')}` : '');
+  return html`
+    <${Message} of=${{ message: 'This name points into a LAN.', hint: 'Use a wildcard certificate.' }} />
+    ${useCanChange() && html`<p class="help"><button type="button" onClick=${add}>Add a wildcard…</button></p>`}
+    <details><summary>Why the order failed</summary><${Message} of=${certificate} /></details>`;
 }
 
 /** @param {ApplicationProps} props */
 function CertificateWarning({ application: { certificate } }) {
   const fault = certificateFault(certificate);
   if (!certificate || !fault) return null;
-  const reason = html`
+  const reason = needsWildcard(certificate)
+    ? html`<${WildcardAdvice} certificate=${certificate} />`
+    : html`
     <${Message} of=${certificate} />
     <div class="help"><a href="#/certificates">Show certificates</a></div>`;
   return html`<ul class="problems"><li>${named('warning', fault, reason)}</li></ul>`;
@@ -353,7 +442,7 @@ function Summary({ application }) {
         </div>
         ${useCanChange() && buttons}
       </div>
-      ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
+      ${problems.length > 0 && html`<${Problems} problems=${problems} explain=${explain} />`}
       <${CertificateWarning} application=${application} />
     </section>`;
 }

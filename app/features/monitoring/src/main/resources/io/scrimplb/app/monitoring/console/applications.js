@@ -68,7 +68,7 @@ function traffic(application) {
 /** @param {Api.Application} application */
 function note(application) {
   const { mark, note: text } = stateOf(application);
-  const link = html`<a href=${applicationLink(application.name)}>How to fix it</a>`;
+  const link = html`<a href=${applicationLink(application.name)} aria-label="Fix ${titleOf(application)}">Fix</a>`;
   return (
     text && html`<div class=${mark}><p title=${text}>${text}</p>${['error', 'warning'].includes(mark) && link}</div>`
   );

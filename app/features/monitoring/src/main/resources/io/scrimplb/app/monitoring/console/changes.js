@@ -25,7 +25,7 @@ import { Failure, html, notify, notifyFailure, openDialog, useFields, useState }
  * @property {string} title
  * @property {string} [text]
  * @property {string} action the text of the button
- * @property {boolean} [danger]
+ * @property {boolean} [danger] whether the action destroys something; a dialog without fields then begins on Cancel
  * @property {Values} [initial] the values of the fields, by name
  * @property {(field: Bind<Values>) => View} [fields]
  */
@@ -159,7 +159,7 @@ function AskForm({ text, initial = /** @type {Values} */ ({}), fields, action, d
       <${Failure} error=${failure} />
       <div class="buttons">
         <button class=${danger ? 'danger' : 'main'} disabled=${busy}>${action}</button>
-        <button type="button" onClick=${close}>Cancel</button>
+        <button type="button" autofocus=${danger && !fields} onClick=${close}>Cancel</button>
       </div>
     </form>`;
 }

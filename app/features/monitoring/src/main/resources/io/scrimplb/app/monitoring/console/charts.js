@@ -232,13 +232,13 @@ export function TrafficCard({ application, unit = 'request', totals, more, child
         ['Transfer', bytes(transfer(totals))],
         more,
       ]} />
-      <${History} application=${application} unit=${unit} />
+      <${History} application=${application} unit=${unit} isIdle=${!requests} />
       ${children}
     <//>`;
 }
 
-/** @param {{ application?: string, unit: Unit }} props */
-function History({ application, unit }) {
+/** @param {{ application?: string, unit: Unit, isIdle: boolean }} props */
+function History({ application, unit, isIdle }) {
   const [wantsChart, setWantsChart] = useState(false);
   const { site, span } = useContext(Shared);
   const [key, setKey] = useState(/** @type {MeasureKey} */ ('requests'));
@@ -255,7 +255,8 @@ function History({ application, unit }) {
   const all = intervals(history.data);
   const length = barLength(history.data);
   const active = all.filter(hasTraffic);
-  if (!active.length) return html`<p class="dim">No ${unit}s in the last ${SPANS[span]}.</p>`;
+  // The totals can be ahead of the history.
+  if (!active.length) return isIdle && html`<p class="dim">No ${unit}s in the last ${SPANS[span]}.</p>`;
   if (active.length < MIN_BARS && !wantsChart) {
     /** @param {Interval} one */
     const period = one =>

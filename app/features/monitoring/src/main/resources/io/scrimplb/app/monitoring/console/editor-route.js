@@ -1,22 +1,14 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
 import { ContainerNote, ContainerPicker } from './containers.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
-import { Routes } from './facts.js';
+import { PROTOCOLS, Routes } from './facts.js';
+import { words } from './format.js';
 import { whyNoInvitation } from './machines.js';
-import { isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
+import { isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
 import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Place } from './settings.js' */
-
-const PROTOCOLS = [
-  ['http', 'HTTP'],
-  ['https', 'HTTPS'],
-  ['h2c', 'gRPC or HTTP/2 (h2c)'],
-  ['tcp', 'Raw TCP'],
-  ['tls', 'TLS passthrough'],
-  ['udp', 'UDP'],
-];
 
 /** Tells a user who is not the owner how to get the places that are not offered. */
 function OtherPlaces() {
@@ -77,7 +69,7 @@ function Destination(props) {
     <div class="row">
       ${isContainer && html`<${ContainerPicker} values=${values} set=${set} listing=${containers.data} />`}
       <${Field} label=${label} placeholder=${placeholder} required=${needsTarget(start)} ...${field('target')} />
-      <${Select} label="Protocol" options=${PROTOCOLS} disabled=${protocol !== values.protocol}
+      <${Select} label="Target speaks" options=${Object.entries(PROTOCOLS)} disabled=${protocol !== values.protocol}
         ...${{ ...field('protocol'), value: protocol }} />
     </div>
     ${isContainer && html`<${Failure} error=${containers.error} />`}
@@ -91,15 +83,36 @@ const PublicPort = ({ values, field }) => html`
   <${Field} label="Public port" type="number" min="1" max="65535" ...${field('listenPort')}
     placeholder=${takesWholePort(values) ? '8500' : 'default'} />`;
 
+/**
+ * Says which certificate visitors will get, so that nobody looks for it among the protocols of the target.
+ *
+ * @param {SectionProps} props
+ * @param {Api.Overview['https']} https
+ */
+function certificateHint({ values, start }, https) {
+  const domains = words(values.domains);
+  if (!speaksHttp(values)) return "HTTPS: visitors get the target's own certificate.";
+  if (domains.length && domains.every(isLocal)) return 'HTTPS: certificate of the local CA.';
+  if (https === 'off') {
+    if (start.document) return 'HTTPS: off. Turn it on under Certificates.';
+    // For a public domain, the form has a section about HTTPS.
+    return !domains.some(isPublic) && 'HTTPS: off. Enter a public domain to turn it on.';
+  }
+  return https === 'acme' && domains.every(isPublic)
+    ? 'HTTPS: automatic certificate, unless you upload one.'
+    : 'HTTPS: needs a matching certificate under Certificates.';
+}
+
 /** @param {SectionProps} props */
 export function RouteFields(props) {
+  const { https } = useContext(Shared).site;
   const { values, field, start } = props;
   const isNew = !start.document;
   const redirect = values.place === 'redirect' || Boolean(start.values.location && !start.values.target);
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
-      hint=${matchesAll && 'Without a domain, it gets the requests for any domain.'} />`;
+      hint=${matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, https)} />`;
   const location = html`
     <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
       hint="The redirect is permanent. It keeps the path and query, unless this address has a path." />`;

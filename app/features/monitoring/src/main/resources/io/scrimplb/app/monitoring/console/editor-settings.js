@@ -131,9 +131,10 @@ export function Access({ values, field, set, start }) {
     <p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later
       changes to it there have no effect.</p>`;
   const logins = html`
-    <div class="field"><span>Login</span>
+    <div class="field login"><span>Login</span>
       <${Switch} ...${field('login')}
         options=${[['none', 'None'], ['password', 'Password'], ['service', 'Single sign-on']]} />
+      <${Login} values=${values} field=${field} />
     </div>`;
   const copy = html`
     <button type="button" class="link corner" onClick=${() => copyAccess({ values, set }).catch(notifyFailure)}>
@@ -149,7 +150,6 @@ export function Access({ values, field, set, start }) {
         <${Field} label="Only from these networks (optional)" placeholder="such as 192.168.1.0/24"
           ...${field('allow')} />
       </div>
-      ${speaksHttp(values) && html`<${Login} values=${values} field=${field} />`}
     </fieldset>`;
 }
 

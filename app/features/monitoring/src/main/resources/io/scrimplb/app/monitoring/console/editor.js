@@ -12,6 +12,7 @@ import {
   hasChecks,
   isDocument,
   isFile,
+  isPublic,
   isRemote,
   routeOf,
   settingsOf,
@@ -51,15 +52,6 @@ import {
  */
 
 const TYPING = 350; // ms without a key before a password is hashed
-
-/**
- * Whether a public authority would issue a certificate for a domain by its usual checks.
- *
- * @param {string} domain
- */
-const isPublic = domain =>
-  /^[^*]+\.[a-z][\w-]+$/i.test(domain) &&
-  !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
 
 /**
  * Asks before a protocol that has no logins is saved.

@@ -16,6 +16,47 @@ export const PROTECTION = {
   'rate-limit': 'Rate limit',
 };
 
+export const PROTOCOLS = {
+  http: 'HTTP',
+  https: 'HTTPS',
+  h2c: 'gRPC or HTTP/2 (h2c)',
+  tcp: 'Raw TCP',
+  tls: 'TLS passthrough',
+  udp: 'UDP',
+};
+
+/**
+ * The common causes of problems by their codes, in words that fit a row on a phone.
+ *
+ * @type {Record<string, string>}
+ */
+const BRIEF_CAUSES = {
+  'container-stopped': 'Container is not running',
+  'container-paused': 'Container is paused',
+  'container-missing': 'Container does not exist',
+  'container-unhealthy': 'Container is not healthy',
+  'container-unreachable': 'Container cannot be reached',
+  'container-in-other-network': 'Container is in another network',
+  'container-port-closed': 'Container is not listening',
+  'port-closed': 'Nothing listens on its port',
+  'endpoint-handshake-failed': 'HTTPS to the target fails',
+  'last-endpoint-drained': 'No instance is in service',
+};
+
+/** @param {Api.Problem} problem */
+function briefly({ code, causes = [], summary, message }) {
+  const cause = BRIEF_CAUSES[causes[0]?.code ?? code];
+  // If other instances work, the summary names the one that does not.
+  return code === 'application-degraded' ? summary : (cause ?? readable(message));
+}
+
+/**
+ * Whether the order of a certificate has failed for a name that the CA cannot reach. The words are those of AcmeOrder.
+ *
+ * @param {{ message?: string }} [fault]
+ */
+export const needsWildcard = fault => Boolean(fault?.message?.includes('points into a LAN'));
+
 /** @param {string} url */
 const withoutScheme = url => url.replace(/^https?:\/\/|\{path}|\{query}/g, '').replace(/\/$/, '');
 
@@ -76,9 +117,9 @@ const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one 
 export function stateOf(application) {
   const { problems: [worst] = [], maintenance, certificate, versions = [] } = application;
   const other = versions.find(one => one.state !== 'serving');
-  if (worst) return { mark: worst.severity, note: readable(worst.message) };
+  if (worst) return { mark: worst.severity, note: briefly(worst) };
   const fault = certificateFault(certificate);
-  if (fault) return { mark: 'warning', note: readable(certificate?.message || fault) };
+  if (fault) return { mark: 'warning', note: needsWildcard(certificate) ? 'Needs a wildcard certificate' : fault };
   if (maintenance)
     return {
       mark: 'paused',

@@ -12,6 +12,7 @@ import {
   named,
   Page,
   Pending,
+  pace,
   Select,
   Shared,
   Table,
@@ -79,6 +80,7 @@ const daysLeft = end => Math.floor((Date.parse(end) - Date.now()) / 864e5);
 
 /** @type {(certificate: Api.Certificate) => MarkState} */
 function certificateMark({ problem, source, 'not-after': end }) {
+  if (source === 'none') return 'warning';
   if (problem) return end && daysLeft(end) >= 0 ? 'warning' : 'error';
   if (!end) return 'waiting';
   return source === 'self-signed' ? 'warning' : 'ok';
@@ -115,6 +117,27 @@ const moreCertificates = answer =>
   answer.count > ROWS &&
   html`<p class="dim">These are the first of ${count(answer.count)}. Use the filter to find the others.</p>`;
 
+/**
+ * Returns rows for domains that no certificate covers, at most one for each application. With automatic certificates,
+ * the list has their orders instead.
+ *
+ * @param {string} [filter]
+ * @returns {Api.Certificate[]}
+ */
+function useUncoveredDomains(filter = '') {
+  const { site } = useContext(Shared);
+  const path = site.https === 'files' ? withQuery('overview', { limit: ROWS }) : null;
+  const { data } = useResource(path, pace, site.changed);
+  if (!path || !data) return [];
+  const domains = data.applications.flatMap(({ certificate }) =>
+    certificate?.state === 'missing' && !certificate.name ? [certificate.domain] : [],
+  );
+  const problem = 'No certificate covers it, so browsers refuse it. Upload one, or turn on automatic certificates';
+  return [...new Set(domains)]
+    .filter(name => name.includes(filter.trim().toLowerCase()))
+    .map(name => ({ name, hosts: [], source: 'none', problem }));
+}
+
 /** @param {RouteProps} props */
 export function CertificatesPage({ route }) {
   const { filter } = route.query;
@@ -125,6 +148,7 @@ export function CertificatesPage({ route }) {
     certificatePace,
     site.changed,
   );
+  const uncovered = useUncoveredDomains(filter);
   const isAutomatic = site.https === 'acme';
   const title = site.https === 'off' ? 'Turn on HTTPS' : 'Turn on automatic certificates';
   const buttons = html`
@@ -143,13 +167,13 @@ export function CertificatesPage({ route }) {
   return html`
     <${Page} title="Certificates" lead=${isAutomatic && 'The load balancer obtains and renews them automatically.'}
       tools=${html`<${Filter} label="Filter" value=${filter} />${canChange && buttons}`}>
-      <${List} id="certificates" resource=${resource} rows=${answer => answer.certificates} more=${moreCertificates}
-        rowKey=${one => `${one.name} ${one.source} ${one['load-balancers']}`}
+      <${List} id="certificates" resource=${resource} rows=${answer => [...uncovered, ...answer.certificates]}
+        more=${moreCertificates} rowKey=${one => `${one.name} ${one.source} ${one['load-balancers']}`}
         none=${filter ? 'No matching certificates.' : whyNone}
         columns=${[
           ['Certificate', certificateName],
           ['Source', one => SOURCES[one.source] ?? capital(one.source)],
-          ['Valid until', validity],
+          ['Valid until', one => one.source !== 'none' && validity(one)],
           canChange && ['Actions', actions, 'actions'],
         ]} />
       <${Wildcards} />

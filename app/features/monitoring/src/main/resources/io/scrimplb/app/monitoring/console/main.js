@@ -43,9 +43,9 @@ import {
 const NAVIGATION = [
   ['', 'Applications', OverviewPage],
   ['machines', 'Machines', MachinesPage],
+  ['certificates', 'Certificates', CertificatesPage],
   ['requests', 'Requests', RequestsPage],
   ['events', 'Events', EventsPage],
-  ['certificates', 'Certificates', CertificatesPage],
   ['tokens', 'Tokens', TokensPage],
   ['bans', 'Bans', BansPage],
 ];
@@ -89,9 +89,18 @@ function usePreference(key, allowed, otherwise) {
 const Brand = () =>
   html`<a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="28" height="28" />Scrimp LB</a>`;
 
+const DARK_SYSTEM = matchMedia('(prefers-color-scheme: dark)');
+
 function ThemeButton() {
   const [chosen, choose] = usePreference('scrimp-theme', ['light', 'dark'], '');
-  const other = (chosen ? chosen === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches) ? 'light' : 'dark';
+  const [isSystemDark, setSystemDark] = useState(DARK_SYSTEM.matches);
+  const other = (chosen ? chosen === 'dark' : isSystemDark) ? 'light' : 'dark';
+  useEffect(() => {
+    const follow = () => setSystemDark(DARK_SYSTEM.matches);
+    follow();
+    DARK_SYSTEM.addEventListener('change', follow);
+    return () => DARK_SYSTEM.removeEventListener('change', follow);
+  }, []);
   useEffect(() => {
     document.documentElement.dataset.theme = chosen;
   }, [chosen]);

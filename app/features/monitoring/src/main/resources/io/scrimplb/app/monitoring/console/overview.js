@@ -121,12 +121,12 @@ function Help({ problem }) {
     </div>`;
 }
 
-/** @param {{ problems: Api.Problem[] }} props */
-export const Problems = ({ problems }) => html`
+/** @param {{ problems: Api.Problem[], explain?: (problem: Api.Problem) => View }} props */
+export const Problems = ({ problems, explain = problem => html`<${Message} of=${problem} />` }) => html`
   <ul class="problems">${problems.map(
     problem => html`
     <li key=${problem.object + problem.summary + problem.since}>
-      ${named(problem.severity, problem.summary, html`<${Message} of=${problem} /><${Help} problem=${problem} />`)}
+      ${named(problem.severity, problem.summary, explain(problem), html`<${Help} problem=${problem} />`)}
     </li>`,
   )}
   </ul>`;
@@ -147,11 +147,34 @@ export function ProblemsPage() {
     <//>`;
 }
 
-/** It takes a single line until the reader expands it, because the list repeats the problems of applications. */
+/**
+ * Returns the overview without the problems of the applications that are listed, and of their certificates.
+ *
+ * @param {Api.Overview} site
+ * @returns {Api.Overview}
+ */
+function withoutListedProblems(site) {
+  // The overview has only the first problems, and any of the others may lack a row.
+  if (site['problem-count'] > site.problems.length) return site;
+  /** @param {Api.Problem} problem */
+  const hasRow = problem =>
+    site.applications.some(({ name, certificate }) =>
+      problem.subject.kind === 'certificate'
+        ? certificate?.message && certificate.name === problem.subject.name
+        : name === applicationOf(problem),
+    );
+  const problems = site.problems.filter(problem => !hasRow(problem));
+  return { ...site, problems, 'problem-count': problems.length };
+}
+
+/** Says that all is well, or shows the problems that have no row. It takes one line until the reader expands it. */
 function Headline() {
   const [expanded, setExpanded] = useState(false);
-  const { site, lost } = useContext(Shared);
+  const { site: whole, lost } = useContext(Shared);
+  const site = withoutListedProblems(whole);
   const { mark, text } = headline(site, lost);
+  if (mark === 'ok' && whole.problems.length)
+    return html`<div class="spoken" role="status"><h1 id="headline">${headline(whole, lost).text}</h1></div>`;
   const { totals } = site;
   const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
   const calm = lost
@@ -165,7 +188,7 @@ function Headline() {
       onClick=${() => setExpanded(!expanded)}>
       ${expanded ? 'Show less' : others.length ? `and ${count(all - 1)} more` : 'Details'}
     </button>`;
-  const more = html`<a class="more" href="#/problems">All ${count(all)} problems</a>`;
+  const more = html`<a class="more" href="#/problems">All ${count(whole['problem-count'])} problems</a>`;
   return html`
     <section class="card hero banner ${mark} ${worst ? (expanded ? 'expanded' : 'collapsed') : 'calm'}"
       aria-label="State">

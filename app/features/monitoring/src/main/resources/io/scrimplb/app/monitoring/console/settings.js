@@ -77,6 +77,22 @@ export const takesWholePort = ({ place, protocol }) => place !== 'redirect' && [
 /** @param {Values} values */
 export const hasChecks = ({ place, protocol }) => place !== 'redirect' && protocol !== 'udp';
 
+/**
+ * Whether a domain gets its certificate from the local CA, as in CertificateNames.
+ *
+ * @param {string} domain
+ */
+export const isLocal = domain =>
+  /(^|\.)(localhost|local|lan|internal|home\.arpa|home|corp|intranet|private|test|example)$/i.test(domain);
+
+/**
+ * Whether a public authority would issue a certificate for a domain by its usual checks.
+ *
+ * @param {string} domain
+ */
+export const isPublic = domain =>
+  /^[^*]+\.[a-z][\w-]+$/i.test(domain) && !isLocal(domain) && !/\.(arpa|invalid)$/i.test(domain);
+
 /** @param {string} email */
 export const acmeStep = email => ({ document: 'defaults/acme', body: { email, 'agree-to-terms': true } });
 

@@ -121,7 +121,7 @@ function UploadForm({ isAutomatic, replaces, close }) {
       <div class="findings" role="status">${outcome && html`<${Findings} outcome=${outcome} />`}</div>
       <${Failure} error=${error} />
       <div class="buttons">
-        <button class="main" disabled=${busy || !outcome}>${action}</button>
+        <button class="main" disabled=${busy || !outcome}>${action}${outcome?.warnings.length ? ' anyway' : ''}</button>
         <button type="button" onClick=${close}>Cancel</button>
       </div>
     </form>`;

@@ -40,13 +40,16 @@ const accountFields = field => html`
   <${Field} label="API token" type="password" autocomplete="new-password" required ...${field('token')}
     hint="${PROVIDERS[field('provider').value][1]} It is never shown again." />`;
 
-/** @param {boolean} isHttpsOn whether certificates are already ordered automatically */
-export function addWildcard(isHttpsOn) {
+/**
+ * @param {boolean} isHttpsOn whether certificates are already ordered automatically
+ * @param {string} [domain] the wildcard to propose
+ */
+export function addWildcard(isHttpsOn, domain = '') {
   ask({
     title: 'Add a wildcard certificate',
     text: `One certificate covers all names directly below a domain.
       They need not be reachable from the internet, and stay out of the public certificate logs.`,
-    initial: { domain: '', provider: 'cloudflare', token: '', email: '' },
+    initial: { domain, provider: 'cloudflare', token: '', email: '' },
     fields: field => html`
       <${Field} label="Domain" placeholder="*.example.com" required ...${field('domain')} />
       ${accountFields(field)}
