@@ -318,7 +318,7 @@ const inWords = origin =>
 function definedIn(places) {
   const leases = places.filter(place => place.startsWith('lease '));
   const folded = html`
-    <details><summary>${plural(leases.length, 'API announcement')}</summary>${list(leases)}</details>`;
+    <details><summary>${plural(leases.length, 'API announcement')}</summary><p>${list(leases)}</p></details>`;
   return [list(places.filter(place => !leases.includes(place)).map(inWords)), leases.length > 0 && folded];
 }
 
