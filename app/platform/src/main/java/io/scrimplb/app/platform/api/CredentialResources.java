@@ -130,11 +130,24 @@ public final class CredentialResources {
     private final AccessControl access;
     private final Supplier<LoadedConfig> loaded;
     private final CertificateRegistry certificates;
+    private final Supplier<Set<String>> ownHosts;
+    private final Supplier<Set<String>> trustedHosts;
 
-    public CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded, CertificateRegistry certificates) {
+    /**
+     * @param ownHosts the hosts of this load balancer's own applications
+     * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
+     */
+    public CredentialResources(
+            AccessControl access,
+            Supplier<LoadedConfig> loaded,
+            CertificateRegistry certificates,
+            Supplier<Set<String>> ownHosts,
+            Supplier<Set<String>> trustedHosts) {
         this.access = access;
         this.loaded = loaded;
         this.certificates = certificates;
+        this.ownHosts = ownHosts;
+        this.trustedHosts = trustedHosts;
     }
 
     public List<Resource> resources() {
@@ -282,17 +295,21 @@ public final class CredentialResources {
                 .findFirst();
         return new InvitationDefaults(
                 true,
-                consoleDomain.or(() ->
-                        publicDomain(certificates.routedHosts(), certificates.hostsOfValid(CertificateSource.ACME))));
+                consoleDomain.or(() -> publicDomain(
+                        trustedHosts.get(), ownHosts.get(), certificates.hostsOfValid(CertificateSource.ACME))));
     }
 
-    /** Chooses a public domain. One with its own automatic certificate is preferred, because the CA has usually reached us there. */
-    static Optional<String> publicDomain(Set<String> hosts, Set<String> certified) {
+    /**
+     * Chooses a public domain. It prefers this machine's own, and then one with an automatic certificate, because the CA
+     * has usually reached us there.
+     */
+    static Optional<String> publicDomain(Set<String> hosts, Set<String> own, Set<String> certified) {
         return hosts.stream()
                 .filter(host -> host.contains(".") && !host.startsWith("*"))
                 .filter(host -> !CertificateNames.isLocal(host)
                         && IpLiteral.parseHost(host).isEmpty())
-                .min(Comparator.comparing((String host) -> !certified.contains(host))
+                .min(Comparator.comparing((String host) -> !own.contains(host))
+                        .thenComparing(host -> !certified.contains(host))
                         .thenComparing(Comparator.naturalOrder()));
     }
 
@@ -313,7 +330,7 @@ public final class CredentialResources {
                         .orElseThrow(
                                 () -> new IllegalArgumentException(
                                         unknown
-                                                + ", and serves no public domain yet; enter the address on the console's Machines page, or run 'scrimp invite --host HOST'")));
+                                                + ", and has no public domain of its own yet; enter the address on the console's Machines page, or run 'scrimp invite --host HOST'")));
     }
 
     private static String hostWarning(String host) {
