@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.jspecify.annotations.Nullable;
 
@@ -113,6 +114,21 @@ public final class CertificateChains {
             }
         }
         return null;
+    }
+
+    /** Returns whether a server's chain, which must not be empty, leads to a CA that this machine trusts. */
+    public static boolean isTrusted(List<X509Certificate> chain) {
+        try {
+            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init((KeyStore) null);
+            // UNKNOWN is the JDK's name for the key exchange of TLS 1.3.
+            ((X509TrustManager) factory.getTrustManagers()[0])
+                    .checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
+            return true;
+        } catch (GeneralSecurityException | RuntimeException untrusted) {
+            // The exception is unchecked if the machine has no CAs at all.
+            return false;
+        }
     }
 
     /** Returns a client TLS context that trusts only the given CAs. */

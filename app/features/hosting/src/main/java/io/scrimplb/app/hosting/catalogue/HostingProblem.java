@@ -118,13 +118,13 @@ public enum HostingProblem implements ProblemCode {
             "docker",
             "A container on {machine} is not healthy",
             "The container {container} (application {application}) fails its health check. It gets requests only"
-                    + " while no healthy endpoint answers.",
+                    + " while no healthy instance answers.",
             "Check the container's log.")),
     CONTAINER_STILL_STARTING(warning(
             "docker",
             "A container on {machine} is not healthy",
             "The container {container} (application {application}) has not passed its health check yet. It gets requests only"
-                    + " while no healthy endpoint answers.",
+                    + " while no healthy instance answers.",
             "Check the container's log.")),
     CONTAINER_NETWORK_LOST(error(
             "docker",
@@ -183,7 +183,8 @@ public enum HostingProblem implements ProblemCode {
             "Does an entry point have middlewares in Traefik's configuration, such as a login? Scrimp LB cannot read them. "
                     + settingHint("Add any other entry point, and replace each \"CHOICE\" with {choices}."
                             + " An entry point that only your LAN or VPN could reach needs an allow list."
-                            + " One that redirects to another needs the same filters as that one. "))),
+                            + " One that redirects to another needs the same filters as that one."
+                            + " A router that names no entry point is on all that you list. "))),
     CONTAINER_ENTRY_POINTS_DIFFER(error(
             "docker",
             "A container on {machine} was refused",
@@ -232,8 +233,8 @@ public enum HostingProblem implements ProblemCode {
     SLEEP_SETTINGS_DIFFER(error(
             Subject.APPLICATION,
             "{name} does not sleep",
-            "Its endpoints on {machine} have different values for 'sleep-after' or 'unit'.",
-            "Give all these endpoints the same values.")),
+            "Its instances on {machine} have different values for 'sleep-after' or 'unit'.",
+            "Give all these instances the same values.")),
     SLEEP_FAILED(error(
             Subject.APPLICATION,
             "{name} cannot be put to sleep",

@@ -15,7 +15,9 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -152,10 +154,20 @@ final class TraefikAdvice {
 
     /** Asks about every entry point in use, because one with a conventional name may have middlewares too. */
     private String unknownEntryPoints() {
+        List<TraefikLabels> served = containers.stream()
+                .filter(neighbour -> !neighbour.labels().isEmpty())
+                .map(neighbour -> new TraefikLabels(neighbour.container()))
+                .toList();
+        Set<String> used = new HashSet<>();
+        served.forEach(labels -> used.addAll(labels.usedEntryPoints()));
+        // A router that names no entry point is public so far. It would otherwise be left with only the private ones.
+        if (config.entrypoints().isEmpty()
+                && Collections.disjoint(TraefikEntryPoints.TLS, used)
+                && served.stream().anyMatch(TraefikLabels::usesAllEntryPoints)) {
+            used.add("websecure");
+        }
         ObjectNode mapping = Json.object();
-        containers.stream()
-                .filter(neighbour -> neighbour.labels().fromTraefik())
-                .flatMap(neighbour -> new TraefikLabels(neighbour.container()).usedEntryPoints().stream())
+        used.stream()
                 .filter(name -> !name.isEmpty() && !config.entrypoints().containsKey(name))
                 .sorted()
                 .forEach(name -> mapping.put(name, CHOICE));

@@ -109,10 +109,16 @@ async function copyAccess({ values, set }) {
     fields: field => html`<${Select} label="From" options=${options} ...${field('source')} />`,
     action: 'Copy',
     async act({ source }) {
-      const keys = (await read(`effective-config/${encodeURIComponent(source)}/access`))['in-force'];
+      const { 'in-force': keys, complete } = await read(`effective-config/${encodeURIComponent(source)}/access`);
       const { login, users, service, emails, groups, allow } = settingFields(keys);
-      const hasLogin = login !== 'none' && speaksHttp(values);
-      if (!hasLogin && !allow) throw new Error(`The protection of ${source} does not fit the fields of this form.`);
+      const hasLogin = login !== 'none';
+      const fits = hasLogin ? speaksHttp(values) && !(keys.password && keys.login) : allow;
+      // A part of the protection would admit more clients than the source does.
+      if (!complete || !fits) {
+        throw new Error(
+          `Not copied: the protection of ${source} does not fit this form. Enter the users or networks yourself.`,
+        );
+      }
       set({ ...(hasLogin && { login, users, service, emails, groups }), ...(allow && { allow }) });
       const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
       const others = sources.find(({ name }) => name === source)?.protection?.filter(kind => !copied.includes(kind));
@@ -131,9 +137,10 @@ export function Access({ values, field, set, start }) {
     <p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later
       changes to it there have no effect.</p>`;
   const logins = html`
-    <div class="field"><span>Login</span>
+    <div class="field login"><span>Login</span>
       <${Switch} ...${field('login')}
         options=${[['none', 'None'], ['password', 'Password'], ['service', 'Single sign-on']]} />
+      <${Login} values=${values} field=${field} />
     </div>`;
   const copy = html`
     <button type="button" class="link corner" onClick=${() => copyAccess({ values, set }).catch(notifyFailure)}>
@@ -149,7 +156,6 @@ export function Access({ values, field, set, start }) {
         <${Field} label="Only from these networks (optional)" placeholder="such as 192.168.1.0/24"
           ...${field('allow')} />
       </div>
-      ${speaksHttp(values) && html`<${Login} values=${values} field=${field} />`}
     </fieldset>`;
 }
 
