@@ -112,7 +112,7 @@ check_copying_password() {
   browse press Save
   await "the copied password" site_answers 401 nas.example.com
   quietly site_answers '203.0.113.1 200' nas.example.com --user anna:secret
-  await "the page of the site" shows '#settings' backend-tls.insecure
+  await "the page of the site" shows '#settings' 'Self-signed certificate'
   say "a second site gets the password of the first"
 }
 

@@ -150,7 +150,8 @@ final class Members implements AutoCloseable {
     void reload(String member) throws Exception {
         if (isRunning(member)) {
             save(member);
-            call(member, "POST", "reload", "");
+            // The status is 422 while an application file is invalid, although everything else takes effect.
+            assertThat(send(member, "POST", "reload", "").body()).containsPattern("^(reloaded|only partly)");
         }
     }
 

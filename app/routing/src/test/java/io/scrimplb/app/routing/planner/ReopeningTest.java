@@ -13,7 +13,6 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.testing.Part;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -135,8 +134,16 @@ class ReopeningTest {
         var placement = cluster.registry.placement(
                 cluster.member("one"), new Inquiry(1, Inquiry.Question.ADDING, "shop", definition), port -> true);
 
-        assertThat(placement.orElseThrow().urls())
-                .map(url -> URI.create(url).getHost())
+        String token = placement.orElseThrow().urls().get(0);
+        cluster.backend("one", added);
+        cluster.registry.spec();
+        cluster.backend("one");
+
+        var undone = cluster.registry.guardChange(
+                cluster.member("one"), new Inquiry(2, Inquiry.Question.UNDOING, token, definition));
+
+        assertThat(undone.orElseThrow().guards())
+                .map(guard -> guard.route().host())
                 .containsExactlyInAnyOrder("reopened.test", "new.test");
     }
 
