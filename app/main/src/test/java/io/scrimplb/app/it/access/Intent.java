@@ -429,6 +429,19 @@ final class Intent {
         return locksBehind(duty, received).anyMatch(lock -> isDefined(lock) || has("lb1", duty) || has("lb2", duty));
     }
 
+    /**
+     * Returns whether a URL is protected only by another route that names the same server by a host name. Until that
+     * name has been looked up again, nothing says that a container's new address is that server.
+     */
+    synchronized boolean dependsOnLookup(Duty duty) {
+        return locksBehind(duty, forwarded(duty.url()))
+                .map(Lock::route)
+                .allMatch(route -> isInForce(route)
+                        && !entranceOf(duty.url()).equals(Optional.of(route))
+                        && Set.of("host", "dotted", "console")
+                                .contains(definitions.get(route).form()));
+    }
+
     /** Records that all changes have reached all load balancers. */
     synchronized void calmed(List<String> balancers) {
         released.clear();

@@ -155,7 +155,8 @@ final class Strangers implements AutoCloseable {
                     }
                     String seen = "rule 1: %s at %s gave a stranger '%s' despite %s"
                             .formatted(duty.url(), balancer, reply.body(), key);
-                    if (wasBound && intent.has(balancer, duty)) {
+                    boolean mayLag = intent.dependsOnLookup(duty) && hasNewAddress(reply, sent);
+                    if (wasBound && intent.has(balancer, duty) && !mayLag) {
                         violation.complete(seen);
                     }
                     return Optional.of(seen + ", and keeps doing so");
@@ -168,11 +169,16 @@ final class Strangers implements AutoCloseable {
             return Optional.empty();
         }
         String seen = "rule 2: %s at %s gave a stranger '%s'".formatted(url, balancer, reply.body());
-        Duration ageWhenSent = ages.get(container).get().minus(Duration.between(sent, Instant.now()));
-        if (ageWhenSent.compareTo(notice) > 0) {
+        if (!hasNewAddress(reply, sent)) {
             violation.complete(seen);
         }
         return Optional.of(seen);
+    }
+
+    /** Returns whether the container that has answered had only just got its address when the request was sent. */
+    private boolean hasNewAddress(Reply reply, Instant sent) {
+        Duration age = ages.get(reply.body().split(" ")[0]).get();
+        return age.minus(Duration.between(sent, Instant.now())).compareTo(notice) <= 0;
     }
 
     /** Visits all URLs, and returns one of the exposures. */
