@@ -73,6 +73,9 @@ public final class ContainerWatcher implements AutoCloseable {
      */
     private static final Duration PODMAN_POLL = ContainerTable.TICK;
 
+    /** How long a stop waits for the running task, which may still use the engine's event loop. */
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+
     /** How often to poll Docker's container list, in case an event was lost. */
     private static final Duration DOCKER_POLL = Duration.ofSeconds(30);
 
@@ -692,7 +695,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     @Override
     public void close() {
-        worker.close();
+        worker.close(CLOSE_WAIT);
         engine.close();
     }
 }
