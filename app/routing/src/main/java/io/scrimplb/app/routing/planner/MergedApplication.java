@@ -105,11 +105,11 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
                         && !rewrite.path().isEmpty());
     }
 
-    boolean sharesServerWith(MergedApplication other) {
-        return !Collections.disjoint(servers(), other.servers());
+    boolean sharesServerWith(List<Candidate> others) {
+        return !Collections.disjoint(servers(members), servers(others));
     }
 
-    private Set<EndpointSpec.Server> servers() {
+    private static Set<EndpointSpec.Server> servers(List<Candidate> members) {
         return members.stream()
                 .flatMap(member -> member.endpoints().stream()
                         .map(address -> EndpointSpec.Server.of(

@@ -103,6 +103,7 @@ public final class Planner {
 
         var routes = new RouteAssignment(settings.policy(), guards, findings);
         routes.assign(applications.values());
+        routes.recordSharedServers(admission.accepted());
         routes.close(refusals);
         return new Decisions(admission, applications, routes, guards.changes(now), findings);
     }

@@ -107,13 +107,31 @@ final class RouteAssignment {
                 rewriting.computeIfAbsent(route.host(), host -> new HashMap<>()).put(application.name(), application);
             }
         });
+    }
+
+    /**
+     * Records the guarded routes whose server another application reaches through a rewrite. A definition that is held
+     * back names that server too. Call this after {@link #assign}.
+     */
+    void recordSharedServers(List<Candidate> accepted) {
         served.forEach((route, application) -> {
-            if (application.first().isProtected()
-                    && rewritingBeside(route)
-                            .anyMatch(other -> other != application && other.sharesServerWith(application))) {
+            if (application.first().isProtected() && isReachedByRewrite(route, application.members())) {
                 guards.recordSharedServer(route);
             }
         });
+        for (Candidate candidate : accepted) {
+            for (Route route : candidate.routes()) {
+                if (guards.obstacle(candidate, route).isPresent() && isReachedByRewrite(route, List.of(candidate))) {
+                    guards.recordSharedServer(route);
+                }
+            }
+        }
+    }
+
+    private boolean isReachedByRewrite(Route route, List<Candidate> definitions) {
+        return rewritingBeside(route)
+                .anyMatch(other -> other.sharesServerWith(definitions)
+                        && !other.name().equals(definitions.get(0).name()));
     }
 
     /** Returns the applications that rewrite paths on a host that the route also serves. */

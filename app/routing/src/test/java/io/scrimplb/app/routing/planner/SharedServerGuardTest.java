@@ -36,6 +36,17 @@ class SharedServerGuardTest {
     }
 
     @Test
+    void aDefinitionThatIsHeldBackIsNotReachedThroughALaterRewriteToItsServer() {
+        cluster.backend("one", file("admin", "a.test/admin", ALLOW, 1)).registry.spec();
+
+        cluster.backend("one", file("api", "a.test/v1", REWRITE, 2), file("renamed", "a.test/admin", OPEN, 2));
+        assertThat(cluster.routes()).contains("8080 a.test /admin scrimp:closed-server");
+
+        cluster.reopen("lb", "a.test");
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin renamed", "8080 a.test /v1 api");
+    }
+
+    @Test
     void anApplicationWithAnotherServerIsNotAffected() {
         closeBeside("a.test/admin", file("api", "a.test/v1", REWRITE, 1).withPort(4000));
 
