@@ -10,11 +10,15 @@ import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp healthcheck}, which checks whether the local process is ready. */
 final class HealthcheckCommand {
+    /** Short, because a container's health check must finish within a few seconds. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
     private final CommandContext context;
 
     HealthcheckCommand(CommandContext context) {
@@ -66,7 +70,7 @@ final class HealthcheckCommand {
     /** Requests {@code /readyz}. */
     private static Answer ask(AdminClient process) {
         try {
-            AdminClient.Reply reply = process.get("/readyz");
+            AdminClient.Reply reply = process.get("/readyz", TIMEOUT);
             return reply.ok()
                     ? new Answer(true, "ready: " + process.address())
                     : new Answer(

@@ -45,10 +45,14 @@ import jdk.net.ExtendedSocketOptions;
  */
 public final class AdminClient {
 
+    /** The kernel accepts a connection even for a busy process, and a command may have several addresses to try. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
     /**
-     * The connect and response timeout. It is short because container health checks must finish within a few seconds.
+     * How long a command waits for a response. The process may have to ask a load balancer twice and write a file, and
+     * a command that gives up cannot say whether its change was made.
      */
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
 
     /** Maximum response size. The status of 1,000 applications takes about 1 MB. */
     private static final int MAX_RESPONSE_BYTES = 32 << 20;
@@ -220,7 +224,7 @@ public final class AdminClient {
     }
 
     public Reply get(String target) throws IOException {
-        return get(target, TIMEOUT);
+        return get(target, RESPONSE_TIMEOUT);
     }
 
     /**
@@ -233,7 +237,12 @@ public final class AdminClient {
     }
 
     public Reply post(String target) throws IOException {
-        return send("POST", target, "", TIMEOUT);
+        return send("POST", target, "");
+    }
+
+    /** Like {@link #send(String, String, String, Duration)}, with the timeout that suits a command. */
+    public Reply send(String method, String target, String json) throws IOException {
+        return send(method, target, json, RESPONSE_TIMEOUT);
     }
 
     /**
@@ -298,7 +307,7 @@ public final class AdminClient {
     }
 
     private static void connect(SocketChannel channel, SocketAddress target) throws IOException {
-        TimeLimit deadline = new TimeLimit(TIMEOUT);
+        TimeLimit deadline = new TimeLimit(CONNECT_TIMEOUT);
         channel.configureBlocking(false);
         for (boolean done = channel.connect(target); !done; done = channel.finishConnect()) {
             await(channel, SelectionKey.OP_CONNECT, deadline);

@@ -11,7 +11,6 @@ import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,10 +23,6 @@ public final class ProcessApi {
     public static final String APPLICATIONS = "/api/v1/applications";
 
     private static final int NOT_FOUND = 404;
-    /** Timeout for reads, which may involve querying other load balancers. */
-    private static final Duration ANSWER = Duration.ofSeconds(5);
-    /** Timeout for API calls that make a change. Such a call waits for replication to the other load balancers. */
-    private static final Duration CHANGE = Duration.ofSeconds(20);
 
     private final AdminClient client;
 
@@ -87,13 +82,13 @@ public final class ProcessApi {
     }
 
     private JsonNode change(String method, String target, Object body) {
-        return ask(() -> client.send(method, target, Json.text(body), CHANGE))
+        return ask(() -> client.send(method, target, Json.text(body)))
                 .orElseThrow(() -> new CommandFailure(address() + " is not a load balancer"));
     }
 
     /** Sends a POST request without a body. Returns empty if the process does not have the resource. */
     public Optional<JsonNode> postIfThere(String target) {
-        return ask(() -> client.send("POST", target, "", CHANGE));
+        return ask(() -> client.post(target));
     }
 
     /**
@@ -125,7 +120,7 @@ public final class ProcessApi {
 
     /** Reads a resource. Returns empty if the process does not have the resource. */
     public Optional<JsonNode> find(String target) {
-        return ask(() -> client.get(target, ANSWER));
+        return ask(() -> client.get(target));
     }
 
     /** Like {@link #find(String)}, but binds the response to a record. */

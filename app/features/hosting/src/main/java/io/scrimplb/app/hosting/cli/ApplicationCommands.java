@@ -47,12 +47,6 @@ import picocli.CommandLine.Model.CommandSpec;
  * by the processes on this machine.
  */
 public final class ApplicationCommands {
-    /**
-     * How long the CLI waits for the running Scrimp process to respond. The timeout is generous, because that process
-     * may itself have to query a load balancer twice and write a file.
-     */
-    private static final Duration ANSWER = Duration.ofSeconds(40);
-
     /** How long to wait for a new certificate. Let's Encrypt usually takes under 15 seconds. */
     private static final Duration CERTIFICATE_WAIT = Duration.ofSeconds(30);
 
@@ -285,9 +279,7 @@ public final class ApplicationCommands {
     private static Checked check(AdminClient process, String name) {
         try {
             return ProcessApi.bind(
-                    process.requireOk(process.get(path(name) + "/check", ANSWER))
-                            .json(),
-                    Checked.class);
+                    process.requireOk(process.get(path(name) + "/check")).json(), Checked.class);
         } catch (IOException | CommandFailure e) {
             return new Checked(
                     Placement.State.UNVERIFIED, List.of("it could not be checked: " + CommandSpecs.oneLine(e)));
@@ -383,7 +375,7 @@ public final class ApplicationCommands {
 
     private static AdminClient.Reply send(AdminClient process, String method, String target, String body) {
         try {
-            return process.send(method, target, body, ANSWER);
+            return process.send(method, target, body);
         } catch (IOException e) {
             throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e)
                     + "); 'scrimp status' shows whether the command took effect");

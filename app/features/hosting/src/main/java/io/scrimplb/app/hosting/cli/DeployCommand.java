@@ -21,7 +21,6 @@ import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -40,8 +39,6 @@ import picocli.CommandLine.ParameterException;
  * DeploySession} tracks its progress.
  */
 public final class DeployCommand {
-
-    private static final Duration ANSWER = Duration.ofSeconds(20);
 
     private final CommandContext context;
 
@@ -174,7 +171,7 @@ public final class DeployCommand {
             throws InterruptedException {
         String resource = DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name);
         try {
-            Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
+            Reply reply = process.requireOk(process.send("POST", resource, body.toString()));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
                 context.printHint("The application keeps the new target, even after a restart, whatever target its"

@@ -31,6 +31,9 @@ final class DeploySession {
      */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
+    /** Short, because the user has pressed Ctrl-C, and the deploy also ends without this request. */
+    private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(2);
+
     /** The exit code that shells use for a command that cannot be started. */
     private static final int NOT_STARTED = 127;
 
@@ -167,7 +170,7 @@ final class DeploySession {
     private void abort() {
         if (!ended) {
             try {
-                process.post(renewal + "aborted");
+                process.send("POST", renewal + "aborted", "", ABORT_TIMEOUT);
                 context.err()
                         .println(
                                 "\nscrimp: interrupted; any requests waiting for the restart will be forwarded as soon"
