@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.containers;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.TraefikLabels.Router;
 import io.scrimplb.app.hosting.containers.engine.Container;
@@ -11,8 +12,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Says what to write in place of one container's unsupported Traefik labels. No advice may admit a request that the label
@@ -56,7 +59,8 @@ final class TraefikLabelAdvice {
             return "; if this is Traefik's own container, stop it, or give it the label scrimp.enable=false";
         }
         if (key.equals("tls.options")) {
-            return Translation.replacement(newFilter(key) + ".auth.client-ca");
+            return "; we cannot read these options. If they have no clientAuth, remove the label. Otherwise, use the"
+                    + " label scrimp." + newFilter(key) + ".auth.client-ca";
         }
         return REPLACEMENTS.containsKey(key)
                 ? Translation.replacement(REPLACEMENTS.get(key))
@@ -100,9 +104,10 @@ final class TraefikLabelAdvice {
      * Returns the advice for a rule that cannot become routes.
      *
      * @param siblings the container's routers that become routes, and may get the requests that the rule excludes
+     * @param hasSameService whether a sibling leads to the same service as the router of this rule
      * @param restricted whether the router's middlewares or entry points may restrict access
      */
-    String forRule(String rule, List<Router> siblings, boolean restricted) {
+    String forRule(String rule, List<Router> siblings, Predicate<Router> hasSameService, boolean restricted) {
         if (TraefikRule.usesOnly(rule, "Host|HostRegexp|PathPrefix")) {
             return "; write it with Host and PathPrefix, in several routers if necessary, or use the label scrimp.domains,"
                     + " with scrimp.paths if it has paths";
@@ -120,11 +125,22 @@ final class TraefikLabelAdvice {
         if (routes.isEmpty() || condition.isEmpty()) {
             return "; it may restrict access, so first refuse the requests that it excludes, with a filter that has"
                     + " respond: 404 and a condition: unless for what the rule requires, or when for what follows a !."
-                    + " Then write the rule with only Host and PathPrefix";
+                    + " Then write the rule with only Host and PathPrefix. The filter applies to all routers of this"
+                    + " container, so leave out a path for which one of them has a PathPrefix";
         }
         String blank = condition.has("headers") ? ". Put the value of the header between the empty quotes" : "";
-        if (siblings.stream().anyMatch(sibling -> routes.get().hasRouteWithin(sibling.rule()))) {
+        List<Router> covering = siblings.stream()
+                .filter(sibling -> routes.get().hasRouteWithin(sibling.rule()))
+                .toList();
+        if (!covering.isEmpty()) {
             condition.setAll(conditionOf(routes.get()));
+            if (!covering.stream().allMatch(hasSameService)) {
+                ObjectNode refusal = Json.object().set("when", condition);
+                return "; it keeps its requests from the service of another router, so add the label scrimp."
+                        + newFilter(rule) + "=" + refusal.put("respond", 404)
+                        + " before you remove it. To serve those requests, give them a domain or a PathPrefix of their own"
+                        + blank;
+            }
             return "; another router gets the remaining requests, so remove this one. If it lets requests skip a login,"
                     + " write that middleware in docker.middlewares, and add \"unless\": " + condition
                     + " to its filter"
@@ -133,10 +149,23 @@ final class TraefikLabelAdvice {
                             : "")
                     + blank;
         }
-        ObjectNode filter = filterFor(routes.get(), siblings);
+        String narrowest = withExactPathsAsPrefixes(plain, condition);
+        ObjectNode filter = filterFor(TraefikRule.parse(narrowest).orElseThrow(), siblings);
         filter.withArrayProperty("unless").add(condition);
         return "; add the label scrimp." + newFilter(rule) + "=" + filter.put("respond", 404)
-                + " and then shorten the rule to " + plain + blank;
+                + " and then change the rule to " + narrowest
+                + ". The other requests for these addresses then get 404, even if another container serves them now"
+                + blank;
+    }
+
+    /** Narrows a supported rule, so that it leaves the other paths of its domains to other routers and containers. */
+    private static String withExactPathsAsPrefixes(String rule, ObjectNode condition) {
+        String narrower = condition
+                .path("exact-paths")
+                .valueStream()
+                .map(JsonNode::asText)
+                .collect(Collectors.joining("`,`", rule + " && PathPrefix(`", "`)"));
+        return TraefikRule.parse(narrower).isPresent() ? narrower : rule;
     }
 
     /** Adds a part of a rule to a condition, and returns whether that was possible. */

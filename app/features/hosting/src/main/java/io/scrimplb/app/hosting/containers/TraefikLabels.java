@@ -751,11 +751,9 @@ final class TraefikLabels {
      * Translates a router's service into Scrimp LB labels. As in Traefik, the port defaults to the lowest exposed port.
      */
     private Map<String, String> service(Router router) {
-        Set<String> services = all("services").keySet();
-        String written = router.keys().getOrDefault("service", "");
-        List<String> named = written.isEmpty() ? List.copyOf(services) : names(written);
-        if (named.size() > 1 || !services.containsAll(named)) {
-            refuseRouterKey(router.name(), "service", written);
+        List<String> named = serviceNames(router.keys());
+        if (named.size() > 1 || !all("services").keySet().containsAll(named)) {
+            refuseRouterKey(router.name(), "service", router.keys().getOrDefault("service", ""));
         }
         Map<String, String> labels = new HashMap<>();
         container.exposed().stream()
@@ -776,6 +774,11 @@ final class TraefikLabels {
                     }
                 }));
         return labels;
+    }
+
+    private List<String> serviceNames(Map<String, String> router) {
+        String written = router.getOrDefault("service", "");
+        return written.isEmpty() ? List.copyOf(all("services").keySet()) : names(written);
     }
 
     /** Returns whether a key of a service states our default, or the container has the label that replaces it. */
@@ -810,7 +813,9 @@ final class TraefikLabels {
                 .filter(other -> usesTls(other.keys()) || !usesTls(keys))
                 .toList();
         boolean restricted = keys.containsKey("middlewares") || !TraefikEntryPoints.isPublic(entryPoints(keys), config);
-        refuse("traefik.http.routers." + name + ".rule", rule, advice.forRule(rule, siblings, restricted));
+        String remedy = advice.forRule(
+                rule, siblings, other -> serviceNames(other.keys()).equals(serviceNames(keys)), restricted);
+        refuse("traefik.http.routers." + name + ".rule", rule, remedy);
     }
 
     private void refuseRouterKey(String router, String key, String value) {

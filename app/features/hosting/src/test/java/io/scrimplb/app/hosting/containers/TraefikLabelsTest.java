@@ -896,6 +896,45 @@ final class TraefikLabelsTest {
         assertRefused("\"respond\":404");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"noop@internal", "socket"})
+    void theHintForARouterWithItsOwnServiceKeepsItsRequestsFromTheOtherService(String service) {
+        String site = RULE + "R.a.service=site traefik.http.services.site.loadbalancer.server.port=80"
+                + " traefik.http.services.socket.loadbalancer.server.port=81 ";
+        run("web", site + "R.b.rule=Host(`a.test`)&&Path(`/metrics`) R.b.service=" + service);
+
+        assertRefused("{\"when\":{\"exact-paths\":[\"/metrics\"],\"domains\":[\"a.test\"]},\"respond\":404}");
+    }
+
+    @Test
+    void theHintForAnExactPathLeavesTheRestOfItsDomainToAnotherContainer() {
+        run("matrix", "R.m.rule=Host(`a.test`)&&Path(`/.well-known/matrix`)");
+        String hint = problems().toString();
+        String rule = found("the rule to (.*?`\\))\\.", hint).replace(" ", "");
+
+        run("matrix", "R.m.rule=" + rule + " " + found("label (scrimp\\S*})", hint));
+        run("site", RULE);
+
+        assertThat(routes())
+                .containsExactlyInAnyOrder(
+                        "matrix: a.test/.well-known/matrix (open to everybody)", "site: a.test/ (open to everybody)");
+    }
+
+    @Test
+    void theHintsForTwoExactPathsDoNotRefuseEachOthersRequests() {
+        run("web", "R.a.rule=Host(`a.test`)&&Path(`/a`) R.b.rule=Host(`a.test`)&&Path(`/b`)");
+
+        assertThat(problems().toString())
+                .contains("\"when\":{\"domains\":[\"a.test\"],\"paths\":[\"/a\"]}")
+                .doesNotContain("\"when\":{\"domains\":[\"a.test\"]}");
+    }
+
+    @Test
+    void theHintForTlsOptionsDoesNotAssumeClientCertificates() {
+        run("web", RULE + "R.a.tls.options=modern@file");
+        assertRefused("cannot read these options");
+    }
+
     @Test
     void authentiksOutpostSharesTheHostThatItProtects() throws Exception {
         configure("middlewares: {m: [{auth: {login: sso}}]}");
