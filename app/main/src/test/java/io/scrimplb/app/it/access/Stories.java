@@ -61,6 +61,7 @@ final class Stories {
             "join lb2; define APP console open > (terminate|kill) LB; override APP on PEER > kill PEER; rename APP keeping",
             "join lb2; define APP FORM (open|LOCK) > cut lb1 lb2; override APP on LB; protect APP (open|LOCK); (repair|)"
                     + " > override APP off PEER",
+            "join lb2 > cut lb1 lb2; define APP (file|host) (whole|list); rename APP dropping; protect APP path >",
             "define APP FORM LOCK; (default console on|) > rename APP dropping; invite lb2 (reachable|unreachable) >",
             "join lb2; define APP (file|label) open; (override APP on LB|default console on)"
                     + " > invite lb1 (reachable|unreachable|unreachable|unreachable) > rename APP keeping",
