@@ -65,6 +65,11 @@ public record AddressRange(InetAddress network, int prefixLength) {
         return true;
     }
 
+    /** Returns whether the two ranges have an address in common. */
+    public boolean overlaps(AddressRange other) {
+        return contains(other.network) || other.contains(network);
+    }
+
     /** Returns the range in configuration syntax: {@code 10.0.0.0/24}, or {@code 10.0.0.7} for a single address. */
     @JsonValue
     @Override

@@ -77,7 +77,7 @@ final class RegistryTablesHistoryTest {
         var protection = new Guard.Protection(
                 Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of(), List.of(), 0);
         boolean removed = name.equals("contested") && number % 2 == 0;
-        return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number);
+        return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number, number);
     }
 
     @Test

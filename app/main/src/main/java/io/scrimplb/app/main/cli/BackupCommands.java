@@ -202,7 +202,7 @@ final class BackupCommands {
                     context.out()
                             .println(
                                     "Start the load balancer or backend now. Revocations found on this disk were kept,"
-                                            + " and routes that you protected after the backup stay closed."
+                                            + " and applications that you protected after the backup stay closed."
                                             + " If the disk is new, repeat the 'scrimp revoke' commands that you ran after the backup.");
                 }
                 return ExitCode.OK;

@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyStore;
@@ -480,6 +481,31 @@ class TraefikLabelsIT {
         runAt(name, labels);
     }
 
+    @Test
+    void anOlderConfigurationFileDoesNotWithdrawTheFiltersOfAMiddleware() throws Exception {
+        paste("""
+                {"middlewares": {"lan@file": [{"allow": "127.0.0.8"}]}}""");
+        String[] labels = {SITE, "R.site.middlewares=lan@file"};
+        run("vault", labels);
+        Scrimp balancer = startBalancer(true);
+        await("https://a.test/", "HTTP/1.1 403");
+
+        Path file = directory.resolve("lb.json");
+        Files.writeString(file, Files.readString(file).replace("127.0.0.8", "127.0.0.0/8"));
+        Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
+        balancer.term();
+        balancer.awaitExit();
+        engine.destroy("vault");
+        run("vault", labels);
+        rig.scrimp("lb", "-c", file.toString()).start().awaitLog("load balancer ready");
+
+        Waiting.until("the container is held back", () -> status().contains("and this definition has"));
+        await("https://a.test/", "HTTP/1.1 503");
+        assertThat(status()).contains("docker.middlewares");
+        assertThat(command("reopen", "a.test", "--yes").awaitExit()).isZero();
+        await("https://a.test/", "vault got");
+    }
+
     private Scrimp restart(Scrimp balancer) throws Exception {
         balancer.term();
         balancer.awaitExit();
@@ -621,7 +647,8 @@ class TraefikLabelsIT {
             R.a.entrypoints=homesec => choose:list
             M.#USERS -R.a.middlewares R.a.middleware=# => -R.a.middleware R.a.middlewares=#
             R.a.rule=Host(`@@`)&&Header(`Key`,`auth`)&&PathPrefix(`/unrelated`) => label R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated`)
-            R.a.rule=Host(`@@`)&&Method(`GET`)&&ClientIP(`127.0.0.1`)&&Path(`/unrelated/a`) => label R.a.rule=Host(`@@`)
+            R.a.rule=Host(`@@`)&&Method(`GET`)&&ClientIP(`127.0.0.1`)&&Path(`/unrelated/a`) => label R.a.rule=Host(`@@`)&&PathPrefix(`/unrelated/a`)
+            R.b.rule=Host(`@@`)&&Path(`/metrics`) R.b.service=noop@internal => label -R.b
             R.a.rule=Host(`@@`)&&!PathPrefix(`/old`) => scrimp.filters.0.when.paths=/old scrimp.filters.0.respond=404 R.a.rule=Host(`@@`)
             M.#USERS R.b.rule=Host(`@@`)&&Header(`Key`,`auth`) R.b.middlewares=zip M.zip.compress=true => -R.b
             traefik.udp.routers.a.entrypoints=dns => -traefik.udp
@@ -773,6 +800,11 @@ class TraefikLabelsIT {
                         .as(line)
                         .startsWith("HTTP/1.1 4");
             }
+            if (line.contains("noop@internal")) {
+                softly.assertThat(curl("https://" + name + ".test/metrics"))
+                        .as(line)
+                        .startsWith("HTTP/1.1 404");
+            }
             if (line.contains(",lan")) {
                 softly.assertThat(curl(url)).as(line).contains(" got ");
             }
@@ -905,12 +937,15 @@ class TraefikLabelsIT {
         }
     }
 
+    private String status() throws IOException {
+        String socket = directory.resolve("state/admin-lb/socket").toString();
+        return output(List.of("curl", "-s", "--unix-socket", socket, "http://localhost/api/v1/status"));
+    }
+
     /** Returns the message and the hint of each problem of a container. */
     private List<String> hintsFor(String container) throws IOException {
-        String socket = directory.resolve("state/admin-lb/socket").toString();
-        String status = output(List.of("curl", "-s", "--unix-socket", socket, "http://localhost/api/v1/status"));
         return new ObjectMapper()
-                .readTree(status).findParents("hint").stream()
+                .readTree(status()).findParents("hint").stream()
                         .map(problem -> problem.path("message").asText() + " "
                                 + problem.path("hint").asText())
                         .filter(Pattern.compile("containers? (\\S+, )*" + container + "[ ,]")

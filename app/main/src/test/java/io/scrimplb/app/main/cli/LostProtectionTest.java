@@ -140,6 +140,54 @@ class LostProtectionTest {
         assertThat(get("status")).doesNotContain("configuration-refused");
     }
 
+    private void trustThisMachineAsAProxy() throws Exception {
+        Files.writeString(file, "{\"trusted-proxies\": [\"127.0.0.1\"]}");
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"allow\": \"private\"}",
+                "{\"filters\": [{\"allow\": \"192.0.2.1\", \"unless\": {\"clients\": \"127.0.0.0/8\"}}]}"
+            })
+    void losingATrustedProxyClosesAnApplicationThatWouldAdmitAllItsClients(String settings) throws Exception {
+        save("applications/site", settings);
+        trustThisMachineAsAProxy();
+        Path away = Files.move(file, directory.resolve("away"));
+
+        assertThat(restart()).isEqualTo(503);
+        assertThat(get("status")).contains("trusted-proxies-lost", "127.0.0.1", file.toString());
+        Files.move(away, otherFile);
+        assertThat(restart()).isEqualTo(200);
+
+        Files.delete(otherFile);
+        assertThat(restart()).isEqualTo(503);
+        assertThatTheHintOpens();
+    }
+
+    @Test
+    void losingATrustedProxyLeavesTheOtherApplicationsAlone() throws Exception {
+        trustThisMachineAsAProxy();
+        Files.delete(file);
+        assertThat(restart()).isEqualTo(200);
+        assertThat(get("status")).doesNotContain("trusted-proxies-lost");
+
+        save("applications/site", ALLOW);
+
+        assertThat(status()).isEqualTo(403);
+    }
+
+    @Test
+    void aTrustedProxyIsRemovedInTheFile() throws Exception {
+        save("applications/site", "{\"allow\": \"private\"}");
+        trustThisMachineAsAProxy();
+
+        Files.writeString(file, "{}");
+
+        assertThat(restart()).isEqualTo(200);
+    }
+
     @Test
     void anApplicationThatHasTheLostFiltersItselfIsServed() throws Exception {
         protectInFile();

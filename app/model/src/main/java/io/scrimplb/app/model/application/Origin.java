@@ -42,6 +42,7 @@ public record Origin(
     public enum OuterSetting {
         DOCKER_CONSTRAINT,
         DOCKER_ENTRYPOINTS,
+        DOCKER_MIDDLEWARES,
         /** A document, flag or variable keeps the filters of the entry that it replaces in the configuration file. */
         CONFIGURATION_FILE
     }

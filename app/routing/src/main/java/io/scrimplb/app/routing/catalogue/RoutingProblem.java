@@ -331,6 +331,13 @@ public enum RoutingProblem implements ProblemCode {
             "{name} answers 503 at {machine}",
             "That load balancer may lack the application's protection.",
             "Run 'scrimp status' to see what the load balancer on {machine} needs.")),
+    TRUSTED_PROXIES_LOST(error(
+            Subject.APPLICATION,
+            "{name} answers 503 at {machine}",
+            "The trusted proxies included {proxies}, but {file} is now missing or older. Every client of such a proxy"
+                    + " would have its address, which the application admits.",
+            "Put the file back, and restart. If there is no such proxy any more, run 'scrimp reopen defaults' on"
+                    + " {machine}.")),
     BALANCER_GONE(warning(
                     "load balancer",
                     "The load balancer {name} is gone",

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * Whom one access filter admits. It is recorded so that an operator can undo an edit by putting an older file back.
  *
  * @param rule a hash of everything but the entries: the filter's kind, condition and options
- * @param entries a short hash of each user name, group and network that the filter admits. Passwords do not count
+ * @param entries a short hash of each group and network that the filter admits, and of each user with their password
  */
 public record Audience(String rule, List<String> entries) {
     /** Maximum number of hashes for one source, so that a guard with all its sources fits into one message. */
@@ -54,7 +54,10 @@ public record Audience(String rule, List<String> entries) {
             if (spec.unconditional() instanceof AllowSpec allow) {
                 lists.put("allow", allow.networks());
             } else if (spec.unconditional() instanceof AuthSpec auth) {
-                lists.putAll(Map.of("users", auth.users().keySet(), "emails", auth.emails(), "groups", auth.groups()));
+                List<String> users = auth.users().entrySet().stream()
+                        .map(user -> user.getKey() + ':' + user.getValue())
+                        .toList();
+                lists.putAll(Map.of("users", users, "emails", auth.emails(), "groups", auth.groups()));
             }
         }
         // A missing list may admit everybody, so the rule says which lists there are.

@@ -4,13 +4,19 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A definition that has been accepted, and now competes for its name and its routes.
@@ -63,6 +69,20 @@ record Candidate(
 
     Set<String> accessHashes() {
         return protections.stream().map(Guard.Protection::hash).collect(Collectors.toSet());
+    }
+
+    /** Returns the networks that its allow lists name, and those that are exempt from an access filter. */
+    Stream<AddressRange> admittedNetworks() {
+        List<String> networks = new ArrayList<>();
+        for (FilterSpec filter : settings.filters()) {
+            if (filter.unconditional() instanceof AllowSpec allow) {
+                networks.addAll(allow.networks());
+            }
+            if (filter instanceof ConditionalSpec conditional && filter.protection() == FilterSpec.Protection.ACCESS) {
+                conditional.unless().forEach(exemption -> networks.addAll(exemption.clients()));
+            }
+        }
+        return networks.stream().flatMap(network -> AddressRange.parse(network).stream());
     }
 
     /** Returns whether the endpoint is a child load balancer, which applies the application's own filters itself. */

@@ -12,8 +12,11 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
+import io.scrimplb.app.routing.planner.FileDefaults.TrustedProxies;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -51,6 +54,7 @@ public final class DefaultsCheck {
     private final Lineage lineage;
     private final FilterSource document;
     private final List<FilterSource> sources;
+    private final List<String> trustedProxies;
 
     /** The filters that this load balancer has had, and that nobody has withdrawn. */
     private final List<Place> lost;
@@ -59,10 +63,16 @@ public final class DefaultsCheck {
      * @param own this load balancer's last entry
      * @param table the entries of all load balancers. One with our ID is ignored, because it may come from a process that
      *     is replacing this one and has read a newer file
+     * @param trustedProxies the present value of {@code trusted-proxies}
      */
     public DefaultsCheck(
-            FileDefaults own, Collection<FileDefaults> table, ApplicationDefaults defaults, SharedConfig shared) {
+            FileDefaults own,
+            Collection<FileDefaults> table,
+            ApplicationDefaults defaults,
+            SharedConfig shared,
+            List<String> trustedProxies) {
         this.own = own;
+        this.trustedProxies = trustedProxies;
         this.others = table.stream()
                 .filter(entry -> !entry.id().equals(own.id()))
                 .sorted(FileDefaults.OLDEST_FIRST)
@@ -149,11 +159,41 @@ public final class DefaultsCheck {
         List<Place> places = Stream.concat(applied, lost.stream()).toList();
         List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
         boolean sameHashes = hashes.equals(own.hashes());
-        if (sameHashes && places.equals(own.places())) {
+        Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
+        if (sameHashes && places.equals(own.places()) && proxies.equals(own.proxies())) {
             return own;
         }
         long stamp = nextStamp(now);
-        return new FileDefaults(own.id(), own.machine(), hashes, sameHashes ? own.stampMillis() : stamp, places, stamp);
+        return new FileDefaults(
+                own.id(), own.machine(), hashes, sameHashes ? own.stampMillis() : stamp, places, proxies, stamp);
+    }
+
+    private Optional<TrustedProxies> presentProxies() {
+        return sources.stream()
+                .map(FilterSource::origin)
+                .filter(origin -> origin.kind() == Origin.Kind.FILE && !trustedProxies.isEmpty())
+                .findFirst()
+                .map(file -> new TrustedProxies(file, trustedProxies));
+    }
+
+    /** Returns the networks that are no longer trusted proxies, although the configuration file has not withdrawn them. */
+    public List<String> lostProxies() {
+        return own.proxies().stream()
+                .filter(recorded -> sources.stream().noneMatch(source -> withdraws(source.origin(), recorded.file())))
+                .flatMap(recorded -> recorded.networks().stream())
+                .filter(network -> !trustedProxies.contains(network))
+                .toList();
+    }
+
+    /** Returns the error for an application that admits one of the {@link #lostProxies}. */
+    public Problem lossOfProxies(String application) {
+        return RoutingProblem.TRUSTED_PROXIES_LOST.about(
+                application,
+                arg("proxies", Findings.listed(lostProxies())),
+                arg(
+                        "file",
+                        UntrustedText.printable(
+                                own.proxies().orElseThrow().file().id())));
     }
 
     /** If an older file turned the recorded time back, any state in between could withdraw the filters. */
@@ -268,15 +308,23 @@ public final class DefaultsCheck {
                         arg("ours", describe(own.places()))));
     }
 
-    /** Returns empty if no filters are missing. */
+    /** Returns empty if neither filters nor trusted proxies are missing. */
     public Optional<Reopening> reopening(Instant now) {
-        if (missing().isEmpty()) {
+        List<String> effects = new ArrayList<>();
+        if (!missing().isEmpty()) {
+            effects.add(own.machine() + " serves without " + describe(missing()) + ". " + remainder());
+        }
+        if (!lostProxies().isEmpty()) {
+            effects.add("every client of a proxy at " + Findings.listed(lostProxies())
+                    + " passes the allow lists and exemptions that include the address of that proxy.");
+        }
+        if (effects.isEmpty()) {
             return Optional.empty();
         }
         long stamp = nextStamp(now);
         return Optional.of(new Reopening(
-                new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), stamp),
-                "Once reopened, " + own.machine() + " serves without " + describe(missing()) + ". " + remainder()));
+                new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), presentProxies(), stamp),
+                "Once reopened, " + String.join(" Also, ", effects)));
     }
 
     private String remainder() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -9,6 +10,7 @@ import io.scrimplb.io.UntrustedText;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. Configuration files are
@@ -19,6 +21,7 @@ import java.util.List;
  * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
  * @param stampMillis when {@code hashes} last changed or the operator reopened the defaults, or 0 if never
  * @param places the filters by source, including the shared configuration
+ * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed
  */
 public record FileDefaults(
@@ -27,6 +30,7 @@ public record FileDefaults(
         List<String> hashes,
         long stampMillis,
         List<Place> places,
+        @JsonInclude(NON_ABSENT) Optional<TrustedProxies> proxies,
         @JsonInclude(NON_DEFAULT) long updatedMillis) {
 
     /**
@@ -63,6 +67,15 @@ public record FileDefaults(
         }
     }
 
+    /**
+     * The setting {@code trusted-proxies}. Without it, every client of such a proxy has the address of the proxy, and
+     * passes an allow list that includes that address.
+     *
+     * @param file the configuration file that was in use
+     * @param networks CIDR ranges or single addresses
+     */
+    public record TrustedProxies(Origin file, List<String> networks) {}
+
     /** In a tie, more protection wins. */
     public static final Comparator<FileDefaults> OLDEST_FIRST = Comparator.comparingLong(FileDefaults::updatedMillis)
             .thenComparingInt(defaults -> defaults.hashes().size())
@@ -79,7 +92,7 @@ public record FileDefaults(
 
     /** Returns the entry of a load balancer that has never had such filters. */
     public static FileDefaults none(String id, String machine) {
-        return new FileDefaults(id, machine, List.of(), 0, List.of(), 0);
+        return new FileDefaults(id, machine, List.of(), 0, List.of(), Optional.empty(), 0);
     }
 
     /**
@@ -101,6 +114,6 @@ public record FileDefaults(
     }
 
     public FileDefaults withMachine(String name) {
-        return new FileDefaults(id, name, hashes, stampMillis, places, updatedMillis);
+        return new FileDefaults(id, name, hashes, stampMillis, places, proxies, updatedMillis);
     }
 }

@@ -21,7 +21,10 @@ import java.util.List;
  *     also protected that application's spellings of the route, such as {@code /v1/admin} for {@code /admin}
  * @param removed whether the operator has removed the application or reopened the route, which drops the application's
  *     absent definitions
- * @param stampMillis orders the changes to one route's guard; the highest stamp wins
+ * @param stampMillis orders the changes to one route's guard that have the same {@code replacedMillis}
+ * @param replacedMillis the time of the latest change that was entitled to replace the protection of other sources: a
+ *     reopening, or a definition that restricts every request; 0 if there was none. It decides before the stamp, so that a
+ *     load balancer that has missed a password cannot replace it by a deny list
  */
 public record Guard(
         Route route,
@@ -29,7 +32,8 @@ public record Guard(
         List<Protection> protections,
         boolean sharesServer,
         boolean removed,
-        long stampMillis) {
+        long stampMillis,
+        @JsonInclude(NON_DEFAULT) long replacedMillis) {
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;
 
@@ -40,7 +44,8 @@ public record Guard(
     public static final int MAX_ENDED = MAX_ROUTES;
 
     /** Orders the changes to one route's guard. In a tie, more protection wins. */
-    public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::stampMillis)
+    public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::replacedMillis)
+            .thenComparingLong(Guard::stampMillis)
             .thenComparingInt(guard -> guard.protections().size())
             .thenComparing(Guard::toString);
 

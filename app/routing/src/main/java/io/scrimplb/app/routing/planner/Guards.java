@@ -16,10 +16,13 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Applies the rules for {@link Guard guards} to a working copy of them, during one run of the planner. */
 final class Guards {
@@ -42,6 +45,13 @@ final class Guards {
         private List<Protection> protections = new ArrayList<>();
         private boolean sharesServer;
         private boolean removed;
+        private boolean reopened;
+
+        /** See {@link Guard#replacedMillis}. */
+        private long replacedMillis;
+
+        /** The route as the served definition asks for it, or null if none has been recorded in this run. */
+        private @Nullable Route requested;
     }
 
     private final RegistryPolicy policy;
@@ -49,6 +59,12 @@ final class Guards {
 
     /** The routes of the stored guards by kind, for finding conflicts between protocols. */
     private final Map<Route.Kind, List<Route>> byKind = new EnumMap<>(Route.Kind.class);
+
+    /** The routes of the stored guards by the name of their application. */
+    private final Map<String, List<Route>> byApplication = new HashMap<>();
+
+    /** Caches {@link #unsatisfiedLaterGuards}, which is needed for each route of a candidate. */
+    private final Map<Candidate, List<Route>> laterGuards = new IdentityHashMap<>();
 
     /** The routes that have a guard or may get one. */
     private final Set<Route> reserved = new HashSet<>();
@@ -64,8 +80,12 @@ final class Guards {
             entry.stored.add(guard);
             entry.protections.addAll(guard.protections());
             entry.sharesServer |= guard.sharesServer();
+            entry.replacedMillis = Math.max(entry.replacedMillis, guard.replacedMillis());
             if (!guard.hasEnded() && reserved.add(route)) {
                 byKind.computeIfAbsent(route.kind(), kind -> new ArrayList<>()).add(route);
+                byApplication
+                        .computeIfAbsent(guard.application(), name -> new ArrayList<>())
+                        .add(route);
             }
         }
     }
@@ -87,6 +107,12 @@ final class Guards {
         boolean onDefaultPort = route.kind() == Route.Kind.HTTP
                 && route.port() == policy.claims().defaultListenPort();
         return onDefaultPort ? route.withPort(Route.UNKNOWN_PORT) : route;
+    }
+
+    /** A port that the definition names does not follow the default port, even if the two are the same now. */
+    private Route requested(Route route, Candidate candidate) {
+        Integer named = candidate.application().listenPort();
+        return named == null ? storable(route) : route.withPort(named);
     }
 
     /** Reserves room for the guards that a candidate needs, and returns false if the table is full. */
@@ -204,24 +230,23 @@ final class Guards {
     /**
      * What a guard asks for.
      *
-     * @param application the name under which its route was served
+     * @param route the guarded route
+     * @param application the name under which that route was served
      * @param protection the access filters and their places, in the operator's words
      */
-    record Requirement(String application, String protection) {}
+    record Requirement(Route route, String application, String protection) {}
 
     Requirement requirement(Route route) {
-        return requirement(entry(route));
-    }
-
-    private static Requirement requirement(Entry entry) {
-        return new Requirement(entry.application, ProtectionText.of(entry.protections));
+        Entry entry = entry(route);
+        return new Requirement(route, entry.application, ProtectionText.of(entry.protections));
     }
 
     /** Returns the requirement of the guard that keeps a candidate from a route, if any. */
     Optional<Requirement> obstacle(Candidate candidate, Route route) {
-        for (Entry entry : affectedBy(route)) {
+        for (Route guarded : guardsOf(candidate, route)) {
+            Entry entry = entry(guarded);
             if (!entry.protections.stream().allMatch(required -> satisfies(candidate, entry, required))) {
-                return Optional.of(requirement(entry));
+                return Optional.of(requirement(guarded));
             }
         }
         return Optional.empty();
@@ -231,7 +256,8 @@ final class Guards {
     List<OutdatedDefinition> outdated(Candidate candidate) {
         List<OutdatedDefinition> found = new ArrayList<>();
         for (Route route : candidate.routes()) {
-            for (Entry entry : affectedBy(route)) {
+            for (Route guarded : guardsOf(candidate, route)) {
+                Entry entry = entry(guarded);
                 entry.protections.stream()
                         .filter(required -> !satisfies(candidate, entry, required))
                         .filter(required -> required.source()
@@ -292,12 +318,37 @@ final class Guards {
         return filters.stream().anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
     }
 
-    /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */
-    private List<Entry> affectedBy(Route route) {
-        return affectedRoutes(route).stream().map(this::entry).toList();
+    /**
+     * Returns the routes of the guards that {@link #obstacle} considers. A definition that is older than the protection of
+     * its application must also satisfy the guards of the routes that the application has had since.
+     */
+    List<Route> guardsOf(Candidate candidate, Route route) {
+        List<Route> guarded = affectedRoutes(route);
+        guarded.addAll(laterGuards.computeIfAbsent(candidate, this::unsatisfiedLaterGuards));
+        return guarded;
     }
 
-    /** Returns the routes of the guards that {@link #obstacle} considers. */
+    private List<Route> unsatisfiedLaterGuards(Candidate candidate) {
+        Set<Route> own = new HashSet<>(candidate.routes());
+        List<Route> found = new ArrayList<>();
+        for (Route route : byApplication.getOrDefault(candidate.name(), List.of())) {
+            Entry entry = entry(route);
+            if (!own.contains(route)
+                    && entry.protections.stream()
+                            .anyMatch(required -> predates(candidate.definition(), required)
+                                    && !satisfies(candidate, entry, required))) {
+                found.add(route);
+            }
+        }
+        return found;
+    }
+
+    private static boolean predates(Definition definition, Protection recorded) {
+        return definition.timeMillis() < recorded.timeMillis()
+                && (recorded.layer() == Layer.OVERRIDE || recorded.source().equals(definition.identity()));
+    }
+
+    /** Returns the route if it has a guard, and the guarded routes of other protocols whose traffic it would receive. */
     List<Route> affectedRoutes(Route route) {
         List<Route> affected = new ArrayList<>(1);
         if (entries.containsKey(route)) {
@@ -368,6 +419,10 @@ final class Guards {
             entry.application = first.name();
             entry.protections = all;
         }
+        entry.requested = requested(route, first);
+        if (restrictsEveryRequest(first)) {
+            entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
+        }
     }
 
     /**
@@ -391,7 +446,8 @@ final class Guards {
         Origin origin = candidate.application().origin();
         boolean needsReload =
                 origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
-        boolean isOlder = affectedBy(route).stream()
+        boolean isOlder = guardsOf(candidate, route).stream()
+                .map(this::entry)
                 .anyMatch(entry -> entry.protections.stream()
                         .anyMatch(required -> required.source().equals(definition.identity())
                                 && required.timeMillis() > definition.timeMillis()
@@ -445,11 +501,12 @@ final class Guards {
         Entry entry = entry(route);
         entry.protections.clear();
         entry.removed = true;
+        entry.reopened = true;
     }
 
     /** Returns whether any guard could keep a definition from the route. */
     boolean concerns(Route route) {
-        return affectedBy(route).stream().anyMatch(entry -> !entry.protections.isEmpty());
+        return affectedRoutes(route).stream().map(this::entry).anyMatch(entry -> !entry.protections.isEmpty());
     }
 
     /** Returns the guarded routes, each with the name of its application. */
@@ -470,22 +527,36 @@ final class Guards {
             List<Protection> protections = entry.protections.stream().distinct().toList();
             // The stamp is the time of the definition, so that a load balancer with an empty disk or an outdated copy
             // cannot overwrite the guard of a later definition.
-            long defined =
-                    protections.stream().mapToLong(Protection::timeMillis).max().orElse(0);
-            long time = entry.removed ? now.toEpochMilli() : Math.min(defined, now.toEpochMilli());
+            long time = entry.removed ? now.toEpochMilli() : Math.min(latest(protections), now.toEpochMilli());
+            long replaced = entry.reopened ? now.toEpochMilli() : Math.min(entry.replacedMillis, now.toEpochMilli());
             boolean shares = sharesServer(route);
-            if (entry.stored.isEmpty() && (entry.removed || !protections.isEmpty())) {
-                changes.add(new Guard(storable(route), entry.application, protections, shares, entry.removed, time));
+            if (lacksStoredGuard(entry) && (entry.removed || !protections.isEmpty())) {
+                Route key = Objects.requireNonNullElse(entry.requested, storable(route));
+                changes.add(new Guard(key, entry.application, protections, shares, entry.removed, time, replaced));
             }
             for (Guard stored : entry.stored) {
                 if (entry.removed || !stored.protections().equals(protections) || stored.sharesServer() != shares) {
-                    long stamp = Math.max(time, stored.stampMillis() + 1);
-                    changes.add(
-                            new Guard(stored.route(), entry.application, protections, shares, entry.removed, stamp));
+                    changes.add(new Guard(
+                            stored.route(),
+                            entry.application,
+                            protections,
+                            shares,
+                            entry.removed,
+                            Math.max(time, stored.stampMillis() + 1),
+                            Math.max(replaced, stored.replacedMillis())));
                 }
             }
         });
         changes.sort(Comparator.comparing(Guard::route, Route.ORDER));
         return changes;
+    }
+
+    private static boolean lacksStoredGuard(Entry entry) {
+        return entry.stored.stream()
+                .noneMatch(stored -> entry.requested == null || stored.route().equals(entry.requested));
+    }
+
+    private static long latest(List<Protection> protections) {
+        return protections.stream().mapToLong(Protection::timeMillis).max().orElse(0);
     }
 }

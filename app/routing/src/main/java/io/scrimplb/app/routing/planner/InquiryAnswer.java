@@ -330,9 +330,15 @@ public final class InquiryAnswer {
             return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
         }
         Set<Route> named = new HashSet<>();
-        Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
-                .filter(route -> requester.allows(route) && isNamed(route, hostOrUrl))
+        Predicate<Route> isMeant = route -> requester.allows(route) && isNamed(route, hostOrUrl);
+        plan.closedRoutes().keySet().stream()
+                .filter(isMeant)
                 .forEach(route -> named.addAll(guards.affectedRoutes(route)));
+        plan.routes().heldBack().forEach((route, candidate) -> {
+            if (isMeant.test(route)) {
+                named.addAll(guards.guardsOf(candidate, route));
+            }
+        });
         List<String> notes = new ArrayList<>();
         for (Map.Entry<Route, ClosedRoute> entry : plan.closedRoutes().entrySet()) {
             ClosedRoute closed = entry.getValue();

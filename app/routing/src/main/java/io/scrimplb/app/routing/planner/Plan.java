@@ -7,6 +7,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.SharedServer;
@@ -86,7 +87,8 @@ public final class Plan {
                 specs.add(sharesServer ? upstream.with(new SharedServer()) : upstream);
             }
         }
-        spec = listeners.toSpec(specs, name -> !settings.knowsProtection() || lacksDefaults(name));
+        spec = listeners.toSpec(
+                specs, name -> !settings.knowsProtection() || lacksDefaults(name) || admitsLostProxy(name));
         statuses = describeApplications();
         problems = findings.all();
         closedRoutes = routes.reopenable(admission.accepted());
@@ -102,6 +104,16 @@ public final class Plan {
                                 defaults.accessHashes(application.first().application()))
                         .orElse(List.of())
                         .containsAll(settings.missingDefaults());
+    }
+
+    /** Returns whether an application answers 503 because it would admit every client of a proxy that is no longer trusted. */
+    public boolean admitsLostProxy(String name) {
+        return !settings.lostProxies().isEmpty()
+                && application(name).stream()
+                        .flatMap(application -> application.first().admittedNetworks())
+                        .anyMatch(admitted -> settings.lostProxies().stream()
+                                .flatMap(proxy -> AddressRange.parse(proxy).stream())
+                                .anyMatch(admitted::overlaps));
     }
 
     /** Returns what the proxy should do. The revision is 0. */

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -12,6 +13,7 @@ import java.util.Set;
  * @param unreachable the endpoints of absent members that did not accept a connection
  * @param knowsProtection false if this load balancer may lack access filters that its cluster has. All routes then answer 503
  * @param missingDefaults see {@link DefaultsCheck#missingHashes}. An application that lacks one of them answers 503
+ * @param lostProxies see {@link DefaultsCheck#lostProxies}. An application that admits one of them answers 503
  */
 public record PlanSettings(
         RegistryPolicy policy,
@@ -20,4 +22,5 @@ public record PlanSettings(
         Set<String> ownCluster,
         Set<InetSocketAddress> unreachable,
         boolean knowsProtection,
-        Set<String> missingDefaults) {}
+        Set<String> missingDefaults,
+        List<String> lostProxies) {}

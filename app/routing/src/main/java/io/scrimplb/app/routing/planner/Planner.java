@@ -122,6 +122,7 @@ public final class Planner {
                                 candidate,
                                 RegistryProblem.PROTECTION_DIFFERS.of(
                                         arg("source", candidate.definition().place()),
+                                        arg("guarded", tls.url(required.route())),
                                         arg("url", tls.url(route)),
                                         arg("holder", required.application()),
                                         arg("protection", required.protection()),

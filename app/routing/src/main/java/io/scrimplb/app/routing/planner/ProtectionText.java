@@ -99,6 +99,7 @@ final class ProtectionText {
                 .map(setting -> switch (setting) {
                     case DOCKER_CONSTRAINT -> " and docker.constraint";
                     case DOCKER_ENTRYPOINTS -> " and docker.entrypoints";
+                    case DOCKER_MIDDLEWARES -> " and docker.middlewares";
                     case CONFIGURATION_FILE -> " and the configuration file";
                 })
                 .collect(Collectors.joining());

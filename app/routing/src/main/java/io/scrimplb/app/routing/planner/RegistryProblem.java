@@ -179,7 +179,7 @@ public enum RegistryProblem implements ProblemCode {
 
     // Guards, and routes that are closed.
     PROTECTION_DIFFERS(leftOut(
-            "{source} is left out, because {url} was served for {holder} with {protection}, but it has {offered}.{advice}",
+            "{source} is left out, because {guarded} was served for {holder} with {protection}, but it has {offered}.{advice}",
             "Give it the same protection. Or stop the protected definition, and then run 'scrimp reopen {url}'.")),
     TOO_MANY_GUARDS(
             notRouted(
@@ -244,7 +244,7 @@ public enum RegistryProblem implements ProblemCode {
                     "application {holder} takes precedence over a container's labels there.",
                     "If the container replaces {holder}, {removal}. Otherwise, give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
-            "that route was served for {holder} with {protection}, and this definition has {offered}.{advice}",
+            "{guarded} was served for {holder} with {protection}, and this definition has {offered}.{advice}",
             "Give it the same protection. To serve it as it is, whether that is public or protected in another way,"
                     + " run 'scrimp reopen {url}'.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),

@@ -251,6 +251,7 @@ final class RouteAssignment {
         Optional<Guards.Requirement> requirement = guards.obstacle(candidate, route);
         requirement.ifPresent(required -> heldBack.putIfAbsent(route, candidate));
         return requirement.map(required -> RegistryProblem.ROUTE_PROTECTED.obstacle(
+                arg("guarded", required.route().equals(route) ? "that route" : tls.url(required.route())),
                 arg("holder", required.application()),
                 arg("protection", required.protection()),
                 arg("offered", ProtectionText.of(candidate.protections())),
@@ -395,7 +396,7 @@ final class RouteAssignment {
         for (Candidate candidate : idle.isEmpty() ? List.<Candidate>of() : candidates) {
             for (Route route : candidate.routes()) {
                 if (guards.obstacle(candidate, route).isPresent()) {
-                    guards.affectedRoutes(route)
+                    guards.guardsOf(candidate, route)
                             .forEach(guarded ->
                                     claimants.merge(guarded, candidate, BinaryOperator.minBy(Candidate.ORDER)));
                 }

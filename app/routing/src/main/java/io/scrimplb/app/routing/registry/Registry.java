@@ -189,6 +189,7 @@ public final class Registry {
                 .filter(known -> !known.isBackend())
                 .map(known -> Branch.nameOf(known.member()))
                 .collect(Collectors.toSet());
+        DefaultsCheck defaults = checkDefaults();
         var settings = new PlanSettings(
                 policy,
                 addresses,
@@ -196,7 +197,8 @@ public final class Registry {
                 ownCluster,
                 Set.copyOf(unreachable),
                 caughtUp,
-                checkDefaults().missingHashes());
+                defaults.missingHashes(),
+                defaults.lostProxies());
         Instant now = clock.instant();
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
     }
@@ -521,7 +523,7 @@ public final class Registry {
         }
         List<Guard> ended = guards.values().stream()
                 .filter(Guard::hasEnded)
-                .sorted(Guard.OLDEST_FIRST.reversed())
+                .sorted(Comparator.comparingLong(Guard::stampMillis).reversed())
                 .toList();
         ended.stream().skip(Guard.MAX_ENDED).forEach(guard -> guards.remove(guard.route()));
         return invalidateIf(changed);
@@ -545,7 +547,12 @@ public final class Registry {
     }
 
     private DefaultsCheck checkDefaults() {
-        return new DefaultsCheck(ownDefaults, allDefaults, policy.claims().defaults(), policy.shared());
+        return checkDefaults(ownDefaults, policy.claims().defaults());
+    }
+
+    private DefaultsCheck checkDefaults(FileDefaults own, ApplicationDefaults defaults) {
+        return new DefaultsCheck(
+                own, allDefaults, defaults, policy.shared(), policy.forwarding().trustedProxies());
     }
 
     /** Returns the error with which other defaults would close the applications, unless they are closed already. */
@@ -553,11 +560,7 @@ public final class Registry {
         DefaultsCheck present = checkDefaults();
         return present.error().isPresent()
                 ? Optional.empty()
-                : new DefaultsCheck(
-                                present.entry(clock.instant()),
-                                allDefaults,
-                                next.with(policy.shared()),
-                                policy.shared())
+                : checkDefaults(present.entry(clock.instant()), next.with(policy.shared()))
                         .loss();
     }
 
@@ -567,6 +570,9 @@ public final class Registry {
         current.applications().stream()
                 .filter(application -> current.lacksDefaults(application.name()))
                 .forEach(application -> problems.add(RoutingProblem.CLOSED_WITH_BALANCER.about(application.name())));
+        current.applications().stream()
+                .filter(application -> current.admitsLostProxy(application.name()))
+                .forEach(application -> problems.add(check.lossOfProxies(application.name())));
         members.present()
                 .filter(known -> !known.isBackend() && !known.isSelf())
                 .forEach(known -> check.differenceFrom(known.member().name()).ifPresent(problems::add));

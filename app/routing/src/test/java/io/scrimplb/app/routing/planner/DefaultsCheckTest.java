@@ -34,7 +34,7 @@ class DefaultsCheckTest {
     private SharedConfig shared = SharedConfig.EMPTY;
 
     private DefaultsCheck check() {
-        return new DefaultsCheck(own, table, local, shared);
+        return new DefaultsCheck(own, table, local, shared, List.of());
     }
 
     /** Records the present settings, as every plan does, and returns whether applications are served. */
@@ -169,7 +169,7 @@ class DefaultsCheckTest {
         continueOnASecondLoadBalancer();
 
         assertThat(serves()).isFalse();
-        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), 1);
+        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1);
         assertThat(serves()).as("although it was reopened earlier").isFalse();
         assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
         assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
@@ -239,7 +239,7 @@ class DefaultsCheckTest {
 
     @Test
     void newFiltersBindAPeerThatHasRemovedItsOwnEvenIfTheClockIsBehind() {
-        var peer = new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), 0);
+        var peer = new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), Optional.empty(), 0);
         table = List.of(peer);
         servesWithFile("a", ALLOW, 1);
         continueOnASecondLoadBalancer();

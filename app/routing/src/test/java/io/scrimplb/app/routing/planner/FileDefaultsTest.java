@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Which load balancers must have the access rules that another one has in its file. */
@@ -10,7 +11,7 @@ class FileDefaultsTest {
     private static final FileDefaults FIRST = entry("id1", "lb1", 1, "hash");
 
     private static FileDefaults entry(String id, String machine, long stamp, String... hashes) {
-        return new FileDefaults(id, machine, List.of(hashes), stamp, List.of(), 0);
+        return new FileDefaults(id, machine, List.of(hashes), stamp, List.of(), Optional.empty(), 0);
     }
 
     @Test

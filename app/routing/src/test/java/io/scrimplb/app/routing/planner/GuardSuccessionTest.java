@@ -21,6 +21,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may lift or replace a guard after its route has had several definitions. */
 class GuardSuccessionTest {
@@ -143,6 +146,98 @@ class GuardSuccessionTest {
         run("one", file("admin", "a.test/", ALLOW, 11));
 
         assertThat(run("two", file("other", URL, OPEN, 20))).isEqualTo("503");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a.test/admin, a.test/", "x.p.test/, *.p.test/", "www.w.test/, w.test/"})
+    void anOlderFileIsHeldBackAlsoOnTheRoutesThatItHadBefore(String before, String after) {
+        Application older = file("admin", before, OPEN, 5);
+        run("web");
+        run("one", older);
+        run("one", file("admin", after, ALLOW, 10));
+
+        run("one", older);
+
+        assertThat(Definitions.answer(cluster.registry.spec(), before)).isIn("503", "404");
+        String hint = cluster.problems().toString();
+        assertThat(hint)
+                .contains(
+                        "'touch admin.yaml'",
+                        after.replace("/", ":8080/") + " was served for admin with an allow list");
+        cluster.reopen("lb", hint.replaceFirst(".*'scrimp reopen \"?([^\"']+).*", "$1"));
+        assertThat(Definitions.answer(cluster.registry.spec(), before)).isEqualTo("admin open");
+    }
+
+    @Test
+    void anOlderFileServesItsFormerRouteOnceItIsTouched() {
+        run("one", file("admin", "b.test/", ALLOW, 10));
+        assertThat(run("one", file("admin", URL, OPEN, 5))).isEqualTo("site open");
+
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+    }
+
+    @Test
+    void anOlderFileWithTheSameProtectionServesItsFormerRoute() {
+        run("one", file("admin", "b.test/", ALLOW, 10));
+
+        assertThat(run("one", file("admin", URL, ALLOW, 5))).isEqualTo("admin protected");
+    }
+
+    @Test
+    void anotherMachineIsNotHeldBackByAGuardOnAnotherRoute() {
+        serveAndRemove("one", ADMIN);
+
+        run("two", file("admin", "b.test/", OPEN, 5));
+
+        assertThat(Definitions.answer(cluster.registry.spec(), "b.test/")).isEqualTo("admin open");
+    }
+
+    @Test
+    void aFormerRouteDoesNotEscapeALostOverride() {
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.decide("applications", "admin", ALLOW);
+        run("one", file("admin", "b.test/", OPEN, 10));
+        loseSharedConfiguration();
+
+        assertThat(run("one", file("admin", URL, OPEN, 5))).isEqualTo("site open");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLoadBalancerThatMissedAGuardDoesNotReplaceItByADenyList(boolean thenRemovesTheList) {
+        cluster.pass(Duration.ofSeconds(1));
+        serveAndRemove("one", ADMIN);
+        var unaware = new TestCluster();
+        unaware.pass(Duration.ofSeconds(1));
+        Application renamed = file("renamed", URL, DENY, 20);
+        unaware.backend("one", renamed).registry.spec();
+        if (thenRemovesTheList) {
+            renamed = file("renamed", URL, OPEN, 30);
+            unaware.backend("one", renamed).registry.spec();
+        }
+
+        cluster.registry.mergeGuards(unaware.guards);
+        unaware.registry.mergeGuards(cluster.guards);
+
+        assertThat(run("one", renamed)).isEqualTo("503");
+        assertThat(Definitions.answer(unaware.registry.spec(), URL)).isEqualTo("503");
+    }
+
+    @Test
+    void aLoadBalancerThatMissedAReopeningAcceptsTheDenyListThatFollowedIt() {
+        cluster.pass(Duration.ofSeconds(1));
+        serveAndRemove("one", ADMIN);
+        var away = new TestCluster();
+        away.registry.mergeGuards(cluster.guards);
+        Application renamed = file("renamed", URL, DENY, 20);
+        assertThat(run("one", renamed)).isEqualTo("503");
+        cluster.reopen("lb", "a.test");
+        assertThat(answer()).isEqualTo("renamed open");
+
+        away.registry.mergeGuards(List.of(cluster.guards.get(cluster.guards.size() - 1)));
+
+        assertThat(Definitions.answer(away.backend("one", renamed).registry.spec(), URL))
+                .isEqualTo("renamed open");
     }
 
     @Test

@@ -581,6 +581,21 @@ class GuardsTest {
         assertThat(cluster.routes()).containsExactly("8443 a.test / site", "8443 a.test /admin scrimp:closed");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {8443, 8080})
+    void aGuardStaysWithThePortThatItsDefinitionNamesWhenHttpsIsLost(int named) {
+        var https = new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(8080), 8443, true, false);
+        cluster.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS, List.of(), 8443, ApplicationDefaults.BUILT_IN, https, Optional.empty())));
+        run("one", ADMIN.withListenPort(named));
+        run("one");
+
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
+        run("one", file("renamed", URL, OPEN, 20).withListenPort(named));
+
+        assertThat(cluster.routes()).contains(named + " a.test /admin scrimp:closed");
+    }
+
     @Test
     void aLoadBalancerWithAnEmptyDiskDoesNotOverwriteTheGuardOfALaterDefinition() {
         Application older = container("admin", URL, OTHER_ALLOW, 1);
@@ -674,10 +689,10 @@ class GuardsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
-    void undoingAnAddedUserOrAChangedPasswordServesButUndoingARemovalDoesNot(int count) {
+    void undoingAnAddedUserServesButUndoingARemovalOrANewPasswordDoesNot(int count) {
         run("one", file("admin", URL, users(count + 1, 'a'), 20));
         assertThat(run("one", file("admin", URL, users(count, 'a'), 12))).isEqualTo("admin protected");
-        assertThat(run("one", file("admin", URL, users(count, 'b'), 11))).isEqualTo("admin protected");
+        assertThat(run("one", file("admin", URL, users(count, 'b'), 11))).isEqualTo("503");
 
         assertThat(run("one", file("admin", URL, OPEN, 15))).isEqualTo("503");
         assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 10))).isEqualTo("503");

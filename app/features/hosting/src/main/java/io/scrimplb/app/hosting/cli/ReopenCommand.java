@@ -32,7 +32,7 @@ public final class ReopenCommand {
                 "",
                 "Says what will become public, and asks first. 'scrimp status' lists closed routes.",
                 "A pattern skips the routes that an application would then serve; give their URLs.",
-                "'scrimp reopen defaults' gives up lost access filters for all applications.",
+                "'scrimp reopen defaults' gives up lost trusted-proxies and filters for all applications.",
                 "A backend can reopen only what its own definitions protected.");
         Supplier<String> route =
                 CommandSpecs.argument(spec, "HOST|URL", "All closed routes of a host or a pattern, or one route");

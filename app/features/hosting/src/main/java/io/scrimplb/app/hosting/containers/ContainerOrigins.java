@@ -57,8 +57,17 @@ public final class ContainerOrigins {
                     labels.routers().stream()
                             .anyMatch(router -> router.middlewares().hasPrivateEntryPoint()));
         }
-        boolean dependsOnFile =
-                config.constraint().isPresent() || !config.entrypoints().isEmpty();
+        // A middleware has no effect without a label that names it, so a file without middlewares counts as present
+        // too.
+        if (config.fileMillis() != 0 || !config.middlewares().isEmpty()) {
+            origin = origin.withConsulted(
+                    OuterSetting.DOCKER_MIDDLEWARES,
+                    labels.routers().stream()
+                            .anyMatch(router -> router.middlewares().hasMappedProtection()));
+        }
+        boolean dependsOnFile = config.constraint().isPresent()
+                || !config.entrypoints().isEmpty()
+                || !config.middlewares().isEmpty();
         return dependsOnFile ? origin.withConfigMillis(config.fileMillis()) : origin;
     }
 

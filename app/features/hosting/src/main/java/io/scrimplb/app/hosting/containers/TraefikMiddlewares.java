@@ -28,6 +28,7 @@ final class TraefikMiddlewares {
     private final List<Map<String, String>> mapped = new ArrayList<>();
     private final TraefikHeaders headers = new TraefikHeaders();
     private int entryPointProtections;
+    private boolean mappedProtection;
     private boolean compresses;
     private boolean redirects;
     private boolean permanent;
@@ -79,6 +80,16 @@ final class TraefikMiddlewares {
 
     /** Adds the operator's filters for a middleware. To keep their order, all up to the last restriction count as protection. */
     void addMapped(List<SettingsLayer.Filter> filters) {
+        addConfigured(filters);
+        mappedProtection |= filters.stream().anyMatch(DockerConfig::restricts);
+    }
+
+    /** Returns whether a middleware from {@code docker.middlewares} restricts access. */
+    boolean hasMappedProtection() {
+        return mappedProtection;
+    }
+
+    private void addConfigured(List<SettingsLayer.Filter> filters) {
         List<Map<String, String>> pending = new ArrayList<>();
         for (SettingsLayer.Filter filter : filters) {
             pending.add(labelsOf(filter));
@@ -99,7 +110,7 @@ final class TraefikMiddlewares {
 
     /** Adds the filters of the router's entry point. Call this before adding any middleware. */
     void addEntryPoint(List<SettingsLayer.Filter> filters) {
-        addMapped(filters);
+        addConfigured(filters);
         entryPointProtections = protection.size();
     }
 
