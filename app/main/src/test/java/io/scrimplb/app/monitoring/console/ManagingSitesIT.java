@@ -256,6 +256,49 @@ class ManagingSitesIT {
     }
 
     @Test
+    void aRefusedValueIsReportedAtItsField() throws Exception {
+        go("add");
+        browser.type("[name=domains]", "https://typo.test/");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=target]", "192.0.2.1");
+        browser.press("Add application");
+        awaitRefusal("target", "Host and port: must be host:port");
+
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", "3ooo");
+        browser.press("Add application");
+        awaitRefusal("target", "Port: 3ooo");
+        browser.type("[name=target]", "99999");
+        browser.press("Add application");
+        awaitRefusal("target", "Port: must be");
+
+        browser.type("[name=target]", Integer.toString(machine.application()));
+        browser.type("[name=allow]", "192.168.1.*");
+        browser.press("Add application");
+        awaitRefusal("allow", "Only from these networks: must be a network");
+        assertThat(browser.text("[role=alert]")).doesNotContain("apps.d");
+        assertThat(browser.barriers()).isEmpty();
+        browser.picture("refused-field");
+
+        browser.type("[name=allow]", "127.0.0.1");
+        browser.press("Add application");
+        browser.awaitText("#settings", "typo.yaml");
+        browser.awaitText("h1", "typo.test");
+    }
+
+    @Test
+    void theFocusStaysInTheFormAfterARefusalThatConcernsNoField() throws Exception {
+        machine.add("busy");
+        go("apps/busy/edit");
+        browser.type("[name=allow]", "127.0.0.1");
+        machine.send("PATCH", "config/static-backends/busy", "{\"allow\": \"127.0.0.0/8\"}");
+
+        browser.press("Save");
+
+        browser.awaitText("form [role=alert]:focus", "Reload this page");
+    }
+
+    @Test
     void theThemeButtonFollowsTheSystem() {
         go("");
         browser.awaitText("footer", "Use dark colours");
@@ -265,6 +308,14 @@ class ManagingSitesIT {
         } finally {
             browser.preferColours("light");
         }
+    }
+
+    private static void awaitRefusal(String field, String beginning) {
+        browser.awaitText("form [role=alert]", beginning);
+        assertThat(browser.text("form [role=alert]")).startsWith(beginning);
+        Browser.until("only " + field + " is marked, and has the focus", () -> field.equals(browser.run("""
+                return [...document.querySelectorAll('[aria-invalid=true]')]
+                  .map(input => input.matches(':focus') && input.name).join()""")));
     }
 
     private static HttpsServer startUntrustedServer() throws Exception {

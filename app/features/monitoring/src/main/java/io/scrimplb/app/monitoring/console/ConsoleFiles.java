@@ -41,6 +41,7 @@ public final class ConsoleFiles {
             script("application.js"),
             script("editor.js"),
             script("editor-plan.js"),
+            script("editor-refusal.js"),
             script("editor-route.js"),
             script("editor-settings.js"),
             script("editor-command.js"),

@@ -1,6 +1,6 @@
 // Dialogs that make a change, which is a list of steps. A change of a document can be undone afterwards.
 import { ApiError, documentPath, readDocument, refresh, send, withQuery } from './api.js';
-import { Failure, html, notify, notifyFailure, openDialog, useFields, useState } from './ui.js';
+import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState } from './ui.js';
 
 /** @import { Query } from './api.js' */
 /** @import { Bind } from './ui.js' */
@@ -156,7 +156,7 @@ function AskForm({ text, initial = /** @type {Values} */ ({}), fields, action, d
     <form onSubmit=${submit}>
       ${text && html`<p>${text}</p>`}
       ${fields?.(field)}
-      <${Failure} error=${failure} />
+      <${Refusal} error=${failure} />
       <div class="buttons">
         <button class=${danger ? 'danger' : 'main'} disabled=${busy}>${action}</button>
         <button type="button" autofocus=${danger && !fields} onClick=${close}>Cancel</button>

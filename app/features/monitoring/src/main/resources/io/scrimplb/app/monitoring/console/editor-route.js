@@ -1,10 +1,9 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
 import { ContainerNote, ContainerPicker } from './containers.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
-import { PROTOCOLS, Routes } from './facts.js';
-import { words } from './format.js';
+import { PROTOCOLS, Routes, Target } from './facts.js';
 import { whyNoInvitation } from './machines.js';
-import { isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
+import { domainsOf, isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
 import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
@@ -90,7 +89,7 @@ const PublicPort = ({ values, field }) => html`
  * @param {Api.Overview['https']} https
  */
 function certificateHint({ values, start }, https) {
-  const domains = words(values.domains);
+  const domains = domainsOf(values);
   if (!speaksHttp(values)) return "HTTPS: visitors get the target's own certificate.";
   if (domains.length && domains.every(isLocal)) return 'HTTPS: certificate of the local CA.';
   if (https === 'off') {

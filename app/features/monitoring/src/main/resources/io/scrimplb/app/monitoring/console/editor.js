@@ -3,11 +3,13 @@ import { ApiError, send } from './api.js';
 import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
+import { atFields } from './editor-refusal.js';
 import { FixedRoute, Https, PathAndPort, RouteFields } from './editor-route.js';
 import { Access, Health, ResponseHeaders } from './editor-settings.js';
-import { quoted, words, yaml } from './format.js';
+import { quoted, yaml } from './format.js';
 import { useInvitationHost } from './machines.js';
 import {
+  domainsOf,
   flagOf,
   hasChecks,
   isDocument,
@@ -23,10 +25,10 @@ import {
 import {
   applicationLink,
   Copyable,
-  Failure,
   html,
   Page,
   Pending,
+  Refusal,
   Shared,
   useCanChange,
   useContext,
@@ -119,12 +121,13 @@ function Form({ start, onPrepared }) {
   const values = { ...typed, name: typed.name || suggestedName(typed) };
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
   const [busy, setBusy] = useState(false);
+  const form = useRef(/** @type {HTMLFormElement | null} */ (null));
   const hashes = useHashes(values, setFailure);
   const { name, place } = values;
   const remote = isRemote(values);
-  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic);
+  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && domainsOf(values).some(isPublic);
   const wantsHttps = offersHttps && values.https;
-  const { hosts, needed, hostField } = useInvitationHost(words(values.domains).find(isPublic));
+  const { hosts, needed, hostField } = useInvitationHost(domainsOf(values).find(isPublic));
   const lack = missing(values, start, wantsHttps);
   const ready = !lack && !busy;
 
@@ -143,12 +146,14 @@ function Form({ start, onPrepared }) {
       // An invitation that cannot be made should leave nothing behind.
       const invitation = place === 'new' ? await send('POST', 'invitations', { hosts }) : undefined;
       if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
-      if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
+      if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: domainsOf(values)[0] });
       else location.hash = applicationLink(name);
     } catch (thrown) {
       const error = /** @type {Error} */ (thrown);
       const isOutdated = error instanceof ApiError && error.status === 412;
-      setFailure(isOutdated ? new Error(`${error.message}. Reload this page to see that change`) : error);
+      setFailure(
+        isOutdated ? new Error(`${error.message}. Reload this page to see that change`) : atFields(error, form.current),
+      );
       setBusy(false);
     }
   }
@@ -162,7 +167,7 @@ function Form({ start, onPrepared }) {
   const { path, listenPort, headers, check } = start.values;
   const hasMore = Boolean(path || headers.length || check || (listenPort && !takesWholePort(start.values)));
   return html`
-    <form class="card" onSubmit=${submit}>
+    <form class="card" ref=${form} onSubmit=${submit}>
       ${route}
       <${Access} ...${section} />
       ${offersHttps && html`<${Https} ...${section} />`}
@@ -175,7 +180,7 @@ function Form({ start, onPrepared }) {
           <${EquivalentYaml} values=${values} start=${start} hashes=${hashes} />
         </div>
       </details>
-      <${Failure} error=${failure} />
+      <${Refusal} error=${failure} />
       <div class="buttons">
         <button class="main" disabled=${!ready}>${busy ? 'Saving…' : action}</button>
         <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>

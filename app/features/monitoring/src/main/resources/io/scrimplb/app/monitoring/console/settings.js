@@ -191,8 +191,13 @@ export function fileFields(keys) {
   };
 }
 
-/** @param {Values} values */
-const domainsOf = values => (takesWholePort(values) ? [] : words(values.domains));
+/**
+ * A domain may be pasted from the address bar of a browser.
+ *
+ * @param {Values} values
+ */
+export const domainsOf = values =>
+  takesWholePort(values) ? [] : words(values.domains).map(domain => domain.replace(/^https?:\/\/|\/$/gi, ''));
 
 /** @param {Values} values */
 const pathsOf = values =>

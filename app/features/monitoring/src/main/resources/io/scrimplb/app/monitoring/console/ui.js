@@ -292,6 +292,28 @@ export function Page({ title, lead, tools, children }) {
 export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${sentence(error.message)}</p>`;
 
 /**
+ * Says why a form was not saved, and brings back the focus, which its disabled button has lost.
+ *
+ * @param {{ error: (Error & { inputs?: HTMLElement[] }) | null }} props
+ */
+export function Refusal({ error }) {
+  const message = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    const inputs = error?.inputs ?? [];
+    for (const input of inputs) {
+      input.ariaInvalid = 'true';
+      input.closest('details')?.setAttribute('open', '');
+    }
+    if (inputs.length) inputs[0].focus();
+    else if (!message.current?.closest('form')?.contains(document.activeElement)) message.current?.focus();
+    return () => {
+      for (const input of inputs) input.ariaInvalid = null;
+    };
+  }, [error]);
+  return error && html`<p class="failure" role="alert" tabindex="-1" ref=${message}>${sentence(error.message)}</p>`;
+}
+
+/**
  * Stands in for a resource that has no data yet.
  *
  * @param {{ of: { error?: Error } }} props

@@ -1,0 +1,56 @@
+// Relates the errors of the API, which name files and keys, to the fields of the editor.
+import { sentence } from './format.js';
+
+/**
+ * The fields that are not named after their keys.
+ *
+ * @type {Record<string, string>}
+ */
+const FIELDS = {
+  paths: 'path',
+  address: 'target',
+  port: 'target',
+  'listen-port': 'listenPort',
+  redirect: 'location',
+  password: 'user-name',
+  login: 'service',
+  'login.name': 'service',
+  'login.emails': 'emails',
+  'login.groups': 'groups',
+  header: 'header-name',
+  'health.path': 'checkPath',
+  'health.interval': 'checkInterval',
+};
+
+/** The fields that are sent as one --app flag. Its errors name no key, but quote the value. */
+const FLAG_FIELDS = ['target', 'listenPort', 'domains', 'path', 'name'];
+
+/**
+ * Finds the field of one error, whose label then replaces the file and key.
+ *
+ * @param {string} line
+ * @param {HTMLFormElement} form
+ */
+function locate(line, form) {
+  /** @param {string} name */
+  const inputs = name => /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll(`[name="${name}"]`)]);
+  const [, key = '', row = 0, reason = line] = line.match(/(?:^| )([a-z.-]+)(?:\[(\d+)])?: (.*)/) ?? [];
+  const [, value] = line.match(/^must .*, not "(.+?)"/) ?? line.match(/^(\S+) is ambiguous/) ?? [];
+  const rows = inputs(FIELDS[key] ?? key);
+  const input = value ? FLAG_FIELDS.flatMap(inputs).find(one => one.value.includes(value)) : (rows[+row] ?? rows[0]);
+  const label = input?.labels?.[0].querySelector('span')?.textContent?.replace(' (optional)', '');
+  return { input, text: sentence(label ? `${label}: ${value ? line : reason}` : line) };
+}
+
+/**
+ * Returns a refusal in the words of the form, with the fields that it is about.
+ *
+ * @param {Error} error
+ * @param {HTMLFormElement | null} form
+ */
+export function atFields(error, form) {
+  if (!form) return error;
+  const found = error.message.split('\n').map(line => locate(line, form));
+  const message = found.map(({ text }) => text).join('\n');
+  return Object.assign(new Error(message), { inputs: found.flatMap(({ input }) => input ?? []) });
+}
