@@ -299,6 +299,21 @@ class ManagingSitesIT {
     }
 
     @Test
+    void aRedirectThatReplacesAnApplicationIsShownAndCanBeEmptied() throws Exception {
+        machine.add("moved");
+        machine.send("PATCH", "config/static-backends/moved", "{\"redirect\": \"https://example.org\"}");
+        emptyRedirect("moved");
+
+        machine.send("POST", "local-applications", """
+                {"application": "status=%d,status.test", "settings": {"redirect": "https://example.org"}}""".formatted(machine.application()));
+        emptyRedirect("status");
+
+        engine.run(ScriptedEngine.container("forum", "127.0.0.1", machine.application(), "scrimp.domains=forum.test"));
+        machine.send("PUT", "config/applications/forum", "{\"redirect\": \"https://example.org\"}");
+        emptyRedirect("forum");
+    }
+
+    @Test
     void theThemeButtonFollowsTheSystem() {
         go("");
         browser.awaitText("footer", "Use dark colours");
@@ -316,6 +331,16 @@ class ManagingSitesIT {
         Browser.until("only " + field + " is marked, and has the focus", () -> field.equals(browser.run("""
                 return [...document.querySelectorAll('[aria-invalid=true]')]
                   .map(input => input.matches(':focus') && input.name).join()""")));
+    }
+
+    private static void emptyRedirect(String name) throws Exception {
+        awaitStatus(name, 308);
+        go("apps/" + name + "/edit");
+        browser.awaitText("form", "Redirect to");
+        browser.picture("redirect-" + name);
+        browser.type("[name=location]", Keys.DELETE.toString());
+        browser.press("Save");
+        awaitStatus(name, 200);
     }
 
     private static HttpsServer startUntrustedServer() throws Exception {

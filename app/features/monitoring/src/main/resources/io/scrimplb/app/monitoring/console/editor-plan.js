@@ -58,11 +58,12 @@ export async function load(name, session) {
   /** @type {Partial<Values>} */
   const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol ?? 'http' };
   // Settings that the shared configuration already has for it are changed there.
-  const settingKeys = [...Object.keys(settingsOf(BLANK, {})), 'replace'];
+  const settingKeys = [...Object.keys(settingsOf(BLANK, {})), 'replace', 'redirect'];
   const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
   const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
   const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
   const keys = inFile ? file?.keys : { ...document.content, ...access?.['in-force'] };
+  const location = document.content?.redirect ?? route.location ?? '';
   return {
     machines,
     application,
@@ -70,7 +71,7 @@ export async function load(name, session) {
     file,
     inFile,
     access: inFile ? null : access,
-    values: { ...BLANK, name, ...settingFields(keys), ...route },
+    values: { ...BLANK, name, ...settingFields(keys), ...route, location },
   };
 }
 
@@ -232,6 +233,7 @@ export async function plan(values, start, wantsHttps, hashes) {
   const settings = settingsOf(values, { ...before, ...start.access?.['in-force'] }, hashOf);
   const body = {
     ...before,
+    ...(start.document?.content?.redirect && { redirect: values.location.trim() || undefined }),
     ...(isDocument(values) && routeOf(values)),
     ...settings,
     ...(start.access && accessOverride(settings, before, start.access)),

@@ -102,12 +102,24 @@ function certificateHint({ values, start }, https) {
     : 'HTTPS: needs a matching certificate under Certificates.';
 }
 
+/**
+ * A redirect that answers in place of an application.
+ *
+ * @param {SectionProps} props
+ */
+const ActiveRedirect = ({ field, start }) =>
+  start.values.location &&
+  html`
+    <${Field} label="Redirect to" ...${field('location')}
+      hint="All visitors are redirected. Empty this field to serve the application again." />`;
+
 /** @param {SectionProps} props */
 export function RouteFields(props) {
   const { https } = useContext(Shared).site;
   const { values, field, start } = props;
   const isNew = !start.document;
-  const redirect = values.place === 'redirect' || Boolean(start.values.location && !start.values.target);
+  const redirect =
+    values.place === 'redirect' || (values.redirected && !start.values.target && !start.values.container);
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
@@ -122,7 +134,7 @@ export function RouteFields(props) {
     </div>
     <fieldset><legend>Leads to</legend>
       ${isNew && html`<${PlacePicker} ...${props} />`}
-      ${redirect ? location : html`<${Destination} ...${props} />`}
+      ${redirect ? location : html`<${ActiveRedirect} ...${props} /><${Destination} ...${props} />`}
     </fieldset>`;
 }
 
@@ -138,14 +150,16 @@ export function PathAndPort(props) {
 /**
  * Stands in for the fields if a label or another machine defines the route.
  *
- * @param {{ application: Api.Application }} props
+ * @param {SectionProps & { application: Api.Application }} props
  */
-export const FixedRoute = ({ application }) => html`
+export const FixedRoute = ({ application, ...props }) => html`
   <div>
     <${Routes} application=${application} most=${10} />
+    ${application.redirect && !props.start.values.location && html`<${Target} application=${application} />`}
     <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings
       here apply on top of that definition.</p>
-  </div>`;
+  </div>
+  <${ActiveRedirect} ...${props} />`;
 
 /** @param {SectionProps} props */
 export function Https({ values, field }) {

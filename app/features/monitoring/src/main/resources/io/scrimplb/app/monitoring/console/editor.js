@@ -161,7 +161,7 @@ function Form({ start, onPrepared }) {
   const section = { values, field, set, start };
   const route =
     place === 'elsewhere' && start.application
-      ? html`<${FixedRoute} application=${start.application} />`
+      ? html`<${FixedRoute} application=${start.application} ...${section} />`
       : html`<${RouteFields} ...${section} />${place === 'new' && needed && hostField}`;
   const action = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
   const { path, listenPort, headers, check } = start.values;

@@ -26,6 +26,7 @@ export const BLANK = {
   selfSigned: false,
   backendTls: /** @type {Api.Keys['backend-tls']} */ ({}),
   location: '',
+  redirected: false, // whether its definition has a redirect
   container: '',
   login: /** @type {'none' | 'password' | 'service'} */ ('none'),
   users: /** @type {User[]} */ ([{ name: '', password: '' }]),
@@ -152,6 +153,7 @@ function routeFields(keys) {
     protocol: keys.protocol ?? 'http',
     listenPort: String(keys['listen-port'] ?? ''),
     location: keys.redirect ?? '',
+    redirected: Boolean(keys.redirect),
     selfSigned: String(keys['backend-tls']?.insecure) === 'true',
     backendTls: keys['backend-tls'],
   };
@@ -315,7 +317,7 @@ export function routeOf(values) {
     addresses: undefined,
     container: (place === 'container' && values.container.trim()) || undefined,
     ...where,
-    ...(values.location.trim() && (place === 'redirect' || !target) && { redirect: values.location.trim() }),
+    redirect: ((place === 'redirect' || values.redirected) && values.location.trim()) || undefined,
     protocol: protocol === 'http' || place === 'redirect' ? undefined : protocol,
     'listen-port': listenPort ? Number(listenPort) : undefined,
     'backend-tls': backendTlsOf(values),
