@@ -140,6 +140,7 @@ class ConsoleSetupIT {
         browser.type("[name=email]", "anna@example.com");
         inspect("wildcard");
         browser.press("Get the certificate");
+        browser.click("#certificates summary");
         browser.awaitText("#certificates", "status 403");
         assertThat(browser.text("main")).doesNotContain(TOKEN);
         inspect("refused");

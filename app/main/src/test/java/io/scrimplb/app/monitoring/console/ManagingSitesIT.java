@@ -313,6 +313,36 @@ class ManagingSitesIT {
         emptyRedirect("forum");
     }
 
+    /** This machine has no CA, so the page gets a prepared list. */
+    @Test
+    void aFailedOrderTakesOneLineAndALocalCertificateSaysHowToTrustIt() throws Exception {
+        go("");
+        browser.run("""
+                const certificates = [
+                  { name: 'tv.example.com', source: 'acme', hosts: [],
+                    problem: 'The CA says: dial tcp 192.168.1.50:80. The name points into a LAN.' },
+                  { name: 'shop.example.com', source: 'acme', hosts: [], problem: 'The CA says: rate limited.' },
+                  { name: 'nas.lan', source: 'local-ca', hosts: [], 'not-after': '2099-01-01T00:00:00Z' }];
+                const original = fetch;
+                window.fetch = async (url, options) =>
+                  url.includes('/certificates?') ? Response.json({ count: 3, certificates }) : original(url, options);""");
+        browser.click("nav a[href='#/certificates']");
+
+        browser.awaitText("#certificates tr:has(.mark.warning)", "tv.example.com");
+        assertThat(browser.text("#certificates"))
+                .contains("Needs a wildcard certificate", "The order failed", "scrimp certs ca")
+                .doesNotContain("The CA says");
+        browser.click("#certificates summary");
+        browser.awaitText("#certificates", "dial tcp");
+        assertThat(browser.barriers()).isEmpty();
+        browser.picture("failed-order");
+
+        browser.click("#certificates .actions button");
+        browser.awaitText("dialog", "Add a wildcard certificate");
+        assertThat(browser.run("return document.querySelector('[name=domain]').value"))
+                .isEqualTo("*.example.com");
+    }
+
     @Test
     void theThemeButtonFollowsTheSystem() {
         go("");

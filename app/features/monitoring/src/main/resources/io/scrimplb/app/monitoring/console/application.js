@@ -40,7 +40,7 @@ import {
   useResource,
   useState,
 } from './ui.js';
-import { addWildcard } from './wildcards.js';
+import { wildcardButton } from './wildcards.js';
 
 /** @import { Decision } from './actions.js' */
 /** @import { ApplicationProps, Unit } from './facts.js' */
@@ -392,11 +392,9 @@ const explain = problem =>
 
 /** @param {{ certificate: NonNullable<Api.Application['certificate']> }} props */
 function WildcardAdvice({ certificate }) {
-  const [, ...parent] = certificate.domain.split('.');
-  const add = () => addWildcard(true, parent.length > 1 ? `*.${parent.join('.')}` : '');
   return html`
     <${Message} of=${{ message: 'This name points into a LAN.', hint: 'Use a wildcard certificate.' }} />
-    ${useCanChange() && html`<p class="help"><button type="button" onClick=${add}>Add a wildcard…</button></p>`}
+    ${useCanChange() && html`<p class="help">${wildcardButton(certificate.domain)}</p>`}
     <details><summary>Why the order failed</summary><${Message} of=${certificate} /></details>`;
 }
 

@@ -2,6 +2,7 @@
 import { renew, revoke } from './actions.js';
 import { send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
+import { needsWildcard } from './facts.js';
 import { capital, count, date, moment, plural, sentence, words } from './format.js';
 import { acmeStep, Terms } from './settings.js';
 import {
@@ -22,7 +23,7 @@ import {
   useSettled,
 } from './ui.js';
 import { SupersededUploads, uploadButtons, uploadCertificate } from './uploads.js';
-import { addWildcard, Wildcards } from './wildcards.js';
+import { addWildcard, Wildcards, wildcardButton } from './wildcards.js';
 
 /** @import { MarkState, Resource, RouteProps, TableProps } from './ui.js' */
 
@@ -80,23 +81,37 @@ const daysLeft = end => Math.floor((Date.parse(end) - Date.now()) / 864e5);
 
 /** @type {(certificate: Api.Certificate) => MarkState} */
 function certificateMark({ problem, source, 'not-after': end }) {
-  if (source === 'none') return 'warning';
-  if (problem) return end && daysLeft(end) >= 0 ? 'warning' : 'error';
+  if (problem) return 'warning';
   if (!end) return 'waiting';
   return source === 'self-signed' ? 'warning' : 'ok';
 }
 
 /** @param {Api.Certificate} certificate */
 function certificateName(certificate) {
-  const { name, hosts, problem } = certificate;
-  const mark = certificateMark(certificate);
+  const { name, hosts, source } = certificate;
   const others = hosts.filter(host => host !== name);
   return named(
-    mark,
+    certificateMark(certificate),
     name,
     others.length > 0 && html`<small>${others.slice(0, 10).join(', ')}</small>`,
-    problem && html`<small class=${mark}>${sentence(problem)}</small>`,
+    source === 'local-ca' && html`<small>To make browsers trust it, run <code>scrimp certs ca</code>.</small>`,
   );
+}
+
+/**
+ * The problem of a certificate. That of an order quotes the CA at length, so it is folded.
+ *
+ * @param {Api.Certificate} certificate
+ */
+function certificateNote({ problem, source, 'not-after': end }) {
+  if (!problem) return null;
+  if (source !== 'acme') return html`<small class="warning">${sentence(problem)}</small>`;
+  const failure = end ? 'The renewal failed' : 'The order failed';
+  return html`
+    <details class="warning">
+      <summary>${needsWildcard({ message: problem }) ? 'Needs a wildcard certificate' : failure}</summary>
+      <small>${sentence(problem)}</small>
+    </details>`;
 }
 
 /** @param {Api.Certificate} certificate */
@@ -158,7 +173,11 @@ export function CertificatesPage({ route }) {
   /** @param {Api.Certificate} certificate */
   function actions(certificate) {
     if (certificate.source === 'uploaded') return uploadButtons(certificate.name, isAutomatic);
-    return certificate.source === 'acme' && renewButton(certificate);
+    if (certificate.source !== 'acme') return null;
+    return [
+      needsWildcard({ message: certificate.problem }) && wildcardButton(certificate.name),
+      renewButton(certificate),
+    ];
   }
   const whyNone =
     site.https === 'off'
@@ -169,7 +188,7 @@ export function CertificatesPage({ route }) {
       tools=${html`<${Filter} label="Filter" value=${filter} />${canChange && buttons}`}>
       <${List} id="certificates" resource=${resource} rows=${answer => [...uncovered, ...answer.certificates]}
         more=${moreCertificates} rowKey=${one => `${one.name} ${one.source} ${one['load-balancers']}`}
-        none=${filter ? 'No matching certificates.' : whyNone}
+        note=${certificateNote} none=${filter ? 'No matching certificates.' : whyNone}
         columns=${[
           ['Certificate', certificateName],
           ['Source', one => SOURCES[one.source] ?? capital(one.source)],

@@ -67,6 +67,17 @@ export function addWildcard(isHttpsOn, domain = '') {
   });
 }
 
+/**
+ * Offers a wildcard for a domain whose own order has failed.
+ *
+ * @param {string} domain
+ */
+export function wildcardButton(domain) {
+  const [, ...parent] = domain.split('.');
+  const add = () => addWildcard(true, parent.length > 1 ? `*.${parent.join('.')}` : '');
+  return html`<button type="button" onClick=${add}>Add a wildcard…</button>`;
+}
+
 /** @param {Api.Wildcard} wildcard */
 function replaceToken({ name, provider }) {
   ask({
