@@ -344,6 +344,23 @@ class ManagingSitesIT {
     }
 
     @Test
+    void theCauseOfAFailedRequestIsGivenInWords() throws Exception {
+        machine.add("down");
+        machine.send("PATCH", "config/static-backends/down", """
+                {"addresses": ["127.0.0.1:%d"]}""".formatted(RefusingAddress.portForLater()));
+        awaitStatus("down", 502);
+
+        go("requests?application=down");
+        browser.awaitText("#requests", "502 cannot connect to the target");
+        browser.picture("causes");
+        browser.click("#requests tbody button");
+        browser.awaitText("dialog", "cannot connect to the target (connect-failed)");
+        assertThat(browser.run("""
+                return import('/console/events.js').then(({ sentence }) => sentence({ labels: ['down'],
+                  event: { kind: 'requests-failing', message: 'failing with status 503 (no-endpoint)' } }).rest);""")).isEqualTo(": failing with status 503 (no instance available)");
+    }
+
+    @Test
     void theThemeButtonFollowsTheSystem() {
         go("");
         browser.awaitText("footer", "Use dark colours");

@@ -104,7 +104,7 @@ function EquivalentYaml({ values, start, hashes }) {
   const purpose = isDocument(values)
     ? 'It is saved in the configuration that all load balancers share.'
     : isFile(values) && start.file
-      ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.`
+      ? `Your changes go to the application file ${start.file['defined-in']}, which keeps its comments.`
       : 'For an application file on its machine.';
   return html`
     <fieldset><legend>Equivalent YAML</legend>

@@ -204,7 +204,7 @@ export function EventsPage({ route }) {
   const { filter = '' } = route.query;
   const [events, resource] = useEvents(ALL);
   /** @param {Api.Event} event */
-  const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
+  const fits = event => `${event.object} ${readable(event.message)}`.toLowerCase().includes(filter.toLowerCase());
   const lines = events?.filter(fits).map(alone);
   return html`
     <${Page} title="Events" lead="What happened and who changed what, newest first."

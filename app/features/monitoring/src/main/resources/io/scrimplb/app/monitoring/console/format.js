@@ -34,12 +34,39 @@ export const localTimes = text =>
   );
 
 /**
- * Prepares a text of the API for the reader, who does not know the names of the shared documents.
+ * Words for those codes of ErrorCause that do not explain themselves.
+ *
+ * @type {Record<string, string>}
+ */
+const ERROR_CAUSES = {
+  'no-endpoint': 'no instance available',
+  'connect-failed': 'cannot connect to the target',
+  'connect-timeout': 'connecting to the target timed out',
+  'upstream-tls': 'HTTPS to the target failed',
+  'upstream-reset': 'the target closed the connection',
+  'upstream-timeout': 'the target did not respond in time',
+  'response-cut': 'the target stopped in mid-response',
+  'unknown-host': 'no application for this address',
+  'client-connections': 'client has too many connections',
+  'head-too-large': 'headers too large',
+  'target-too-long': 'URL too long',
+  'listener-gone': 'the port was closing',
+  'tunnel-idle': 'connection was idle for too long',
+};
+
+/** @param {string} code */
+export const causeInWords = code => ERROR_CAUSES[code] ?? code.replaceAll('-', ' ');
+
+/**
+ * Prepares a text of the API for the reader, who does not know our internal names.
  *
  * @param {string} text
  */
 export const readable = text =>
-  localTimes(text).replace(/(^|[ (])(?:the )?(?:document )?static-backends\//gm, '$1the shared definition of ');
+  localTimes(text)
+    .replace(/(^|[ (])(?:the )?(?:document )?static-backends\//gm, '$1the shared definition of ')
+    .replace(/(^|\b(?:from|in) )(?=\/\S*\/apps\.d\/\S)/gm, '$1the application file ')
+    .replace(/(?<=\()[a-z-]+(?=\))/g, code => ERROR_CAUSES[code] ?? code);
 
 /** @param {string} time */
 export function ago(time) {

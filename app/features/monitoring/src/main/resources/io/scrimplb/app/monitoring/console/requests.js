@@ -1,6 +1,6 @@
 // The last requests, and why a request goes where it goes.
 import { read, withQuery } from './api.js';
-import { capital, count, date, day, duration, exactClock, percent } from './format.js';
+import { capital, causeInWords, count, date, day, duration, exactClock, percent } from './format.js';
 import {
   applicationLink,
   Failure,
@@ -114,7 +114,7 @@ function Explanation({ url, method, client }) {
 function explain(request) {
   const { status, error, label, application } = request;
   const outcome = error
-    ? `The load balancer reports the cause ${error}.`
+    ? `The load balancer reports: ${causeInWords(error)} (${error}).`
     : label
       ? 'This response came from the application.'
       : '';
@@ -198,7 +198,8 @@ export function RequestList({ query, most, brief, paused }) {
         ['Request', link],
         [
           'Status',
-          one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`,
+          one =>
+            html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${causeInWords(one.error)}`}</span>`,
         ],
         !brief && ['Answered by', one => one.label ?? 'load balancer'],
         !brief && log.some(one => one.client) && ['Client', one => one.client],

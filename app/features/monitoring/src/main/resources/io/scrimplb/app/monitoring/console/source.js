@@ -73,7 +73,7 @@ async function load(name, { owner }) {
   if (file) {
     /** @param {string} text */
     const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
-    return { text: file.text, lead: `Changes go to ${file['defined-in']}.`, step };
+    return { text: file.text, lead: `Changes go to the application file ${file['defined-in']}.`, step };
   }
   const [settings] = await Promise.all([readDocument(`applications/${name}`), read(applicationPath(name))]);
   return documentSource(
