@@ -22,7 +22,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -42,11 +44,22 @@ final class DemoJobs implements AutoCloseable {
             """;
 
     private static final Duration PAUSE = Duration.ofMillis(250);
-    private static final int LONGEST_JOB_MILLIS = 1_500;
+
+    /** The query that marks the demo's own jobs. */
+    private static final String BACKGROUND = "background";
+
+    /** Nine of these jobs overlap. With fewer, there is too little load to level across three servers. */
+    private static final Duration BACKGROUND_JOB = PAUSE.multipliedBy(9);
+
+    /** A job that the user sends is short, because the user waits for it. */
+    private static final Duration USER_JOB = Duration.ofMillis(250);
 
     private final Worker worker = Worker.named("demo-jobs");
     private final BoundedHttpClient client = BoundedHttpClient.direct(BoundedHttpClient.REQUEST_TIMEOUT);
     private final List<HttpServer> servers = new ArrayList<>();
+
+    /** The name of the server of each unfinished job. */
+    private final Map<HttpExchange, String> running = new ConcurrentHashMap<>();
 
     void start(LeaseService leases, URI url) throws IOException, ConfigException {
         addServer(leases, url, 8, 2);
@@ -59,18 +72,18 @@ final class DemoJobs implements AutoCloseable {
 
     private static HttpRequest randomJob(URI url) {
         String job = JOBS.get(ThreadLocalRandom.current().nextInt(JOBS.size()));
-        return HttpRequest.newBuilder(url.resolve("/jobs/" + job)).build();
+        return HttpRequest.newBuilder(url.resolve("/jobs/" + job + "?" + BACKGROUND)).build();
     }
 
     private void addServer(LeaseService leases, URI url, int cores, int gigabytes) throws IOException, ConfigException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         String name = cores + "-cores-" + gigabytes + "-GB";
         HttpServer server = HttpServer.create(new InetSocketAddress(loopback, 0), 0);
-        server.createContext(
-                "/",
-                exchange -> worker.after(
-                        Duration.ofMillis(ThreadLocalRandom.current().nextInt(LONGEST_JOB_MILLIS)),
-                        () -> finish(exchange, name)));
+        server.createContext("/", exchange -> {
+            running.put(exchange, name);
+            boolean isBackground = BACKGROUND.equals(exchange.getRequestURI().getQuery());
+            worker.after(isBackground ? BACKGROUND_JOB : USER_JOB, () -> finish(exchange));
+        });
         server.start();
         servers.add(server);
 
@@ -92,7 +105,11 @@ final class DemoJobs implements AutoCloseable {
         });
     }
 
-    private static void finish(HttpExchange exchange, String server) {
+    private void finish(HttpExchange exchange) {
+        String server = running.remove(exchange);
+        if (server == null) {
+            return;
+        }
         try (exchange) {
             byte[] body = ("Done by the server " + server + ".\n").getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(200, body.length);
@@ -105,6 +122,8 @@ final class DemoJobs implements AutoCloseable {
     @Override
     public void close() {
         worker.close();
+        // The load balancer would retry an unanswered job, and warn that the servers are gone.
+        running.keySet().forEach(this::finish);
         servers.forEach(server -> server.stop(0));
     }
 }
