@@ -256,6 +256,111 @@ class ManagingSitesIT {
     }
 
     @Test
+    void aRefusedValueIsReportedAtItsField() throws Exception {
+        go("add");
+        browser.type("[name=domains]", "https://typo.test/");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=target]", "192.0.2.1");
+        browser.press("Add application");
+        awaitRefusal("target", "Host and port: must be host:port");
+
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", "3ooo");
+        browser.press("Add application");
+        awaitRefusal("target", "Port: 3ooo");
+        browser.type("[name=target]", "99999");
+        browser.press("Add application");
+        awaitRefusal("target", "Port: must be");
+
+        browser.type("[name=target]", Integer.toString(machine.application()));
+        browser.type("[name=allow]", "192.168.1.*");
+        browser.press("Add application");
+        awaitRefusal("allow", "Only from these networks: must be a network");
+        assertThat(browser.text("[role=alert]")).doesNotContain("apps.d");
+        assertThat(browser.barriers()).isEmpty();
+        browser.picture("refused-field");
+
+        browser.type("[name=allow]", "127.0.0.1");
+        browser.press("Add application");
+        browser.awaitText("#settings", "typo.yaml");
+        browser.awaitText("h1", "typo.test");
+    }
+
+    @Test
+    void theFocusStaysInTheFormAfterARefusalThatConcernsNoField() throws Exception {
+        machine.add("busy");
+        go("apps/busy/edit");
+        browser.type("[name=allow]", "127.0.0.1");
+        machine.send("PATCH", "config/static-backends/busy", "{\"allow\": \"127.0.0.0/8\"}");
+
+        browser.press("Save");
+
+        browser.awaitText("form [role=alert]:focus", "Reload this page");
+    }
+
+    @Test
+    void aRedirectThatReplacesAnApplicationIsShownAndCanBeEmptied() throws Exception {
+        machine.add("moved");
+        machine.send("PATCH", "config/static-backends/moved", "{\"redirect\": \"https://example.org\"}");
+        emptyRedirect("moved");
+
+        machine.send("POST", "local-applications", """
+                {"application": "status=%d,status.test", "settings": {"redirect": "https://example.org"}}""".formatted(machine.application()));
+        emptyRedirect("status");
+
+        engine.run(ScriptedEngine.container("forum", "127.0.0.1", machine.application(), "scrimp.domains=forum.test"));
+        machine.send("PUT", "config/applications/forum", "{\"redirect\": \"https://example.org\"}");
+        emptyRedirect("forum");
+    }
+
+    /** This machine has no CA, so the page gets a prepared list. */
+    @Test
+    void aFailedOrderTakesOneLineAndALocalCertificateSaysHowToTrustIt() throws Exception {
+        go("");
+        browser.run("""
+                const certificates = [
+                  { name: 'tv.example.com', source: 'acme', hosts: [],
+                    problem: 'The CA says: dial tcp 192.168.1.50:80. The name points into a LAN.' },
+                  { name: 'shop.example.com', source: 'acme', hosts: [], problem: 'The CA says: rate limited.' },
+                  { name: 'nas.lan', source: 'local-ca', hosts: [], 'not-after': '2099-01-01T00:00:00Z' }];
+                const original = fetch;
+                window.fetch = async (url, options) =>
+                  url.includes('/certificates?') ? Response.json({ count: 3, certificates }) : original(url, options);""");
+        browser.click("nav a[href='#/certificates']");
+
+        browser.awaitText("#certificates tr:has(.mark.warning)", "tv.example.com");
+        assertThat(browser.text("#certificates"))
+                .contains("Needs a wildcard certificate", "The order failed", "scrimp certs ca")
+                .doesNotContain("The CA says");
+        browser.click("#certificates summary");
+        browser.awaitText("#certificates", "dial tcp");
+        assertThat(browser.barriers()).isEmpty();
+        browser.picture("failed-order");
+
+        browser.click("#certificates .actions button");
+        browser.awaitText("dialog", "Add a wildcard certificate");
+        assertThat(browser.run("return document.querySelector('[name=domain]').value"))
+                .isEqualTo("*.example.com");
+    }
+
+    @Test
+    void theCauseOfAFailedRequestIsGivenInWords() throws Exception {
+        machine.add("down");
+        machine.send("PATCH", "config/static-backends/down", """
+                {"addresses": ["127.0.0.1:%d"]}""".formatted(RefusingAddress.portForLater()));
+        awaitStatus("down", 502);
+
+        go("requests?application=down");
+        browser.awaitText("#requests", "502 cannot connect to the target");
+        browser.picture("causes");
+        browser.click("#requests tbody button");
+        browser.awaitText("dialog", "cannot connect to the target (connect-failed)");
+        assertThat(browser.run("""
+                return import('/console/events.js').then(({ sentence }) => sentence({ labels: ['down'],
+                  event: { kind: 'requests-failing', message: 'failing with status 503 (no-endpoint)' } }).rest);""")).isEqualTo(": failing with status 503 (no instance available)");
+    }
+
+    @Test
     void theThemeButtonFollowsTheSystem() {
         go("");
         browser.awaitText("footer", "Use dark colours");
@@ -265,6 +370,24 @@ class ManagingSitesIT {
         } finally {
             browser.preferColours("light");
         }
+    }
+
+    private static void awaitRefusal(String field, String beginning) {
+        browser.awaitText("form [role=alert]", beginning);
+        assertThat(browser.text("form [role=alert]")).startsWith(beginning);
+        Browser.until("only " + field + " is marked, and has the focus", () -> field.equals(browser.run("""
+                return [...document.querySelectorAll('[aria-invalid=true]')]
+                  .map(input => input.matches(':focus') && input.name).join()""")));
+    }
+
+    private static void emptyRedirect(String name) throws Exception {
+        awaitStatus(name, 308);
+        go("apps/" + name + "/edit");
+        browser.awaitText("form", "Redirect to");
+        browser.picture("redirect-" + name);
+        browser.type("[name=location]", Keys.DELETE.toString());
+        browser.press("Save");
+        awaitStatus(name, 200);
     }
 
     private static HttpsServer startUntrustedServer() throws Exception {

@@ -1,10 +1,9 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
 import { ContainerNote, ContainerPicker } from './containers.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
-import { PROTOCOLS, Routes } from './facts.js';
-import { words } from './format.js';
+import { PROTOCOLS, Routes, Target } from './facts.js';
 import { whyNoInvitation } from './machines.js';
-import { isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
+import { domainsOf, isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
 import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
@@ -90,7 +89,7 @@ const PublicPort = ({ values, field }) => html`
  * @param {Api.Overview['https']} https
  */
 function certificateHint({ values, start }, https) {
-  const domains = words(values.domains);
+  const domains = domainsOf(values);
   if (!speaksHttp(values)) return "HTTPS: visitors get the target's own certificate.";
   if (domains.length && domains.every(isLocal)) return 'HTTPS: certificate of the local CA.';
   if (https === 'off') {
@@ -103,12 +102,24 @@ function certificateHint({ values, start }, https) {
     : 'HTTPS: needs a matching certificate under Certificates.';
 }
 
+/**
+ * A redirect that answers in place of an application.
+ *
+ * @param {SectionProps} props
+ */
+const ActiveRedirect = ({ field, start }) =>
+  start.values.location &&
+  html`
+    <${Field} label="Redirect to" ...${field('location')}
+      hint="All visitors are redirected. Empty this field to serve the application again." />`;
+
 /** @param {SectionProps} props */
 export function RouteFields(props) {
   const { https } = useContext(Shared).site;
   const { values, field, start } = props;
   const isNew = !start.document;
-  const redirect = values.place === 'redirect' || Boolean(start.values.location && !start.values.target);
+  const redirect =
+    values.place === 'redirect' || (values.redirected && !start.values.target && !start.values.container);
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
@@ -123,7 +134,7 @@ export function RouteFields(props) {
     </div>
     <fieldset><legend>Leads to</legend>
       ${isNew && html`<${PlacePicker} ...${props} />`}
-      ${redirect ? location : html`<${Destination} ...${props} />`}
+      ${redirect ? location : html`<${ActiveRedirect} ...${props} /><${Destination} ...${props} />`}
     </fieldset>`;
 }
 
@@ -139,14 +150,16 @@ export function PathAndPort(props) {
 /**
  * Stands in for the fields if a label or another machine defines the route.
  *
- * @param {{ application: Api.Application }} props
+ * @param {SectionProps & { application: Api.Application }} props
  */
-export const FixedRoute = ({ application }) => html`
+export const FixedRoute = ({ application, ...props }) => html`
   <div>
     <${Routes} application=${application} most=${10} />
+    ${application.redirect && !props.start.values.location && html`<${Target} application=${application} />`}
     <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings
       here apply on top of that definition.</p>
-  </div>`;
+  </div>
+  <${ActiveRedirect} ...${props} />`;
 
 /** @param {SectionProps} props */
 export function Https({ values, field }) {
