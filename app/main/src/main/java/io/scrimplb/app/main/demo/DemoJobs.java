@@ -72,7 +72,8 @@ final class DemoJobs implements AutoCloseable {
 
     private static HttpRequest randomJob(URI url) {
         String job = JOBS.get(ThreadLocalRandom.current().nextInt(JOBS.size()));
-        return HttpRequest.newBuilder(url.resolve("/jobs/" + job + "?" + BACKGROUND)).build();
+        return HttpRequest.newBuilder(url.resolve("/jobs/" + job + "?" + BACKGROUND))
+                .build();
     }
 
     private void addServer(LeaseService leases, URI url, int cores, int gigabytes) throws IOException, ConfigException {

@@ -81,7 +81,7 @@ const daysLeft = end => Math.floor((Date.parse(end) - Date.now()) / 864e5);
 
 /** @type {(certificate: Api.Certificate) => MarkState} */
 function certificateMark({ problem, source, 'not-after': end }) {
-  if (problem) return 'warning';
+  if (problem) return end && daysLeft(end) < 0 ? 'error' : 'warning';
   if (!end) return 'waiting';
   return source === 'self-signed' ? 'warning' : 'ok';
 }
