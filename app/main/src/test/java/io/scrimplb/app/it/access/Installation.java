@@ -787,6 +787,8 @@ final class Installation implements AutoCloseable {
         Supplier<Duration> waited = members.startStopwatch();
         boolean heldBefore = false;
         while (true) {
+            // One request may wait a minute for a backend. The other answers of that inspection are then outdated.
+            boolean isLastChance = waited.get().compareTo(calmLimit) > 0;
             Supplier<Duration> sinceInspection = members.startStopwatch();
             Inspection inspection = inspect();
             Optional<String> complaint = inspection.missingMember();
@@ -798,7 +800,7 @@ final class Installation implements AutoCloseable {
                 inspection.answering().forEach(intent::answered);
                 break;
             }
-            if (complaint.isPresent() && waited.get().compareTo(calmLimit) > 0) {
+            if (complaint.isPresent() && isLastChance) {
                 throw new AssertionError(complaint.get()
                         + inspection
                                 .problems()
