@@ -629,7 +629,6 @@ final class Installation implements AutoCloseable {
 
     private boolean setTunnel(String mode) throws Exception {
         members.config("backend").withObject("/backend-config").put("tunnel", mode);
-        intent.setBackendHasTunnel(!mode.equals("off"));
         halt("backend", true);
         return boot("backend");
     }
@@ -757,9 +756,6 @@ final class Installation implements AutoCloseable {
             if (documents.containsKey(source)) {
                 save(source, Optional.empty());
             }
-        }
-        if (!intent.backendHasTunnel()) {
-            setTunnel("on");
         }
         configLost = false;
         setForAll(FILE_DEFAULTS, false);

@@ -110,9 +110,6 @@ final class Intent {
     /** Whether a disk or an edit has been lost, after which any route may be closed until the operator recovers. */
     private boolean inDoubt;
 
-    /** Without its tunnel, a backend is refused, because a connection from loopback does not prove its address. */
-    private boolean backendHasTunnel = true;
-
     private int lastKey = 1;
 
     synchronized Optional<Definition> definition(Route route) {
@@ -223,14 +220,6 @@ final class Intent {
         inDoubt = false;
         Route.ALL.forEach(this::openLeftovers);
         definitions.keySet().forEach(this::applyLocks);
-    }
-
-    synchronized boolean backendHasTunnel() {
-        return backendHasTunnel;
-    }
-
-    synchronized void setBackendHasTunnel(boolean has) {
-        backendHasTunnel = has;
     }
 
     // ---- Accidents, none of which opens a lock
@@ -474,17 +463,10 @@ final class Intent {
                 lost.contains(FILE_DEFAULTS) || (settings.containsKey(FILE_DEFAULTS) && balancer.equals("lb2"));
         return inDoubt
                 || lacksDefaults
-                || (!backendHasTunnel && isOnBackend(own.site()))
                 || Route.ALL.stream()
                         .filter(route -> (route.matches(url) && route.precedence() >= own.precedence())
                                 || (own.stripsPrefix() && route.matches(url.stripped())))
                         .anyMatch(this::mayBeClosed);
-    }
-
-    private boolean isOnBackend(String site) {
-        return definitions.values().stream()
-                .anyMatch(definition -> definition.route().site().equals(site)
-                        && definition.machine().equals("backend"));
     }
 
     private boolean mayBeClosed(Route route) {
