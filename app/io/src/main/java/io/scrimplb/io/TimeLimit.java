@@ -41,12 +41,16 @@ public final class TimeLimit {
     /** Like {@link Future#get(long, TimeUnit)}. */
     public static <T> T await(Future<T> future, Duration time)
             throws InterruptedException, ExecutionException, TimeoutException {
-        TimeLimit limit = new TimeLimit(time);
+        return new TimeLimit(time).await(future);
+    }
+
+    /** Waits for a result during the time that is left, so that several futures can share this limit. */
+    public <T> T await(Future<T> future) throws InterruptedException, ExecutionException, TimeoutException {
         while (true) {
             try {
-                return future.get(limit.nextWait().toNanos(), TimeUnit.NANOSECONDS);
+                return future.get(nextWait().toNanos(), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
-                if (limit.isOver()) {
+                if (isOver()) {
                     throw e;
                 }
             }

@@ -70,7 +70,8 @@ final class Stories {
                     + " > (terminate|kill) backend; (rename APP dropping|protect APP open|break APP) >",
             "move SITE backend; define APP (file|label|host) open"
                     + " > (terminate backend|kill backend|cut LB backend); stop SITE; intrude SITE; linger > start SITE",
-            // Without a tunnel, the backend would always be refused: a connection from loopback does not prove its address.
+            // Without a tunnel, the backend would always be refused: a connection from loopback does not prove its
+            // address.
             "move SITE backend; define APP FORM LOCK > tunnel (auto|on) > cut lb1 backend; protect APP open; (repair|)",
             "move SITE MACHINE; define APP (file|label) open"
                     + " > engine MACHINE off; (stop|remove) SITE; intrude SITE; linger; (engine MACHINE on|) > start SITE",

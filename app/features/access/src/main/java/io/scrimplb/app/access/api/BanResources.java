@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.config.TokenFlags;
+import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
@@ -112,10 +112,11 @@ public final class BanResources {
                                 + (banning ? " and 'for'" : ""));
             }
             String who = "operator " + request.caller().name();
-            Bans.Changed changed = (banning
+            Bans.Changed changed = TimeLimit.await(
+                    banning
                             ? bans.ban(networks, body.length().map(BanResources::length), who)
-                            : bans.unban(networks, who))
-                    .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                            : bans.unban(networks, who),
+                    timeout);
             return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
         } catch (RequestRefusedException e) {
             return e.reply();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.shredzone.acme4j.exception.AcmeException;
 import org.slf4j.Logger;
@@ -129,7 +129,7 @@ final class OrderContext {
                 return added;
             });
             try {
-                everywhere.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+                TimeLimit.await(everywhere, timeout);
                 return true;
             } catch (TimeoutException | ExecutionException e) {
                 log.warn(
@@ -183,8 +183,9 @@ final class OrderContext {
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         var unchecked = new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");
         try {
-            return sharing.requestCheck(other, new CertificateSharing.CheckRequest(port, challenge))
-                    .get(CertificateSharing.CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            return TimeLimit.await(
+                            sharing.requestCheck(other, new CertificateSharing.CheckRequest(port, challenge)),
+                            CertificateSharing.CHECK_TIMEOUT)
                     .orElse(unchecked);
         } catch (TimeoutException | ExecutionException e) {
             return unchecked;

@@ -728,7 +728,8 @@ public final class ApplicationChanges implements MembershipEvents {
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
         answers.clear();
-        for (int round = 1; !limit.isOver(); round++) {
+        // A load balancer is certain to get its own answer, which takes long if it has to change thousands of guards.
+        for (int round = 1; !limit.isOver() || lacksOwnAnswer(numbers, received.keySet()); round++) {
             Set<Long> awaited = new HashSet<>();
             for (Member balancer :
                     cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of())) {
@@ -748,6 +749,16 @@ public final class ApplicationChanges implements MembershipEvents {
             throw new RefusedException(NO_ANSWER);
         }
         return List.copyOf(received.values());
+    }
+
+    /** @param numbers the number of the inquiry to each load balancer, by member ID */
+    private boolean lacksOwnAnswer(Map<String, Long> numbers, Set<Long> answered) {
+        return cluster.get()
+                .map(joined -> joined.view())
+                .filter(view -> view.loadBalancers().contains(view.self()))
+                .map(view -> numbers.get(view.self().id()))
+                .filter(own -> !answered.contains(own))
+                .isPresent();
     }
 
     /** Returns the first answer to each of the numbered inquiries that is answered in time. */

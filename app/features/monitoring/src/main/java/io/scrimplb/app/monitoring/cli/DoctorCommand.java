@@ -7,7 +7,6 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.api.DoctorResource.Entry;
 import io.scrimplb.app.monitoring.api.DoctorResource.Findings;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
-import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.monitoring.doctor.OfflineChecks;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -22,7 +21,6 @@ import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,12 +31,6 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp doctor}, which diagnoses the local processes and their environment. */
 public final class DoctorCommand {
-    /**
-     * How long to wait for the running process to return its check results. Slightly longer than the time limit for the
-     * checks.
-     */
-    private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
-
     private final CommandContext context;
 
     public DoctorCommand(CommandContext context) {
@@ -85,7 +77,7 @@ public final class DoctorCommand {
 
     private static List<Entry> ask(AdminClient process) {
         try {
-            AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor", ANSWER));
+            AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor"));
             return Json.read(reply.json(), Findings.class).checks();
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new CommandFailure(process.address() + " is not a load balancer or backend");

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +18,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs checks in parallel with a shared timeout. Thread-safe. */
 public final class Doctor {
     /** The timeout for all checks together. A check that takes longer is reported as unknown. */
-    public static final Duration LIMIT = Duration.ofSeconds(8);
+    static final Duration LIMIT = Duration.ofSeconds(8);
 
     static final String CLUSTER = "cluster";
     static final String ALERTS = "alerts";
@@ -101,19 +101,19 @@ public final class Doctor {
         List<Check> checks = allChecks.get();
         List<Future<List<Problem>>> started = new ArrayList<>();
         try {
-            long end = System.nanoTime() + limit.toNanos();
+            TimeLimit time = new TimeLimit(limit);
 
             checks.forEach(check -> started.add(Worker.callOnce("check", check.body())));
             started.add(Worker.callOnce("check", known));
-            List<Problem> findings = new ArrayList<>(
-                    shortened(await("problems", started.get(checks.size()), end - System.nanoTime()), MAX_KNOWN));
+            List<Problem> findings =
+                    new ArrayList<>(shortened(await("problems", started.get(checks.size()), time), MAX_KNOWN));
             Set<String> troubled =
                     findings.stream().map(Doctor::checkOf).collect(Collectors.toCollection(HashSet::new));
             if (troubled.contains("machines")) {
                 troubled.add(CLUSTER);
             }
             for (int i = 0; i < checks.size(); i++) {
-                shortened(await(checks.get(i).name(), started.get(i), end - System.nanoTime()), MAX_FINDINGS).stream()
+                shortened(await(checks.get(i).name(), started.get(i), time), MAX_FINDINGS).stream()
                         .filter(finding ->
                                 finding.severity() != Problem.Severity.OK || !troubled.contains(checkOf(finding)))
                         .forEach(findings::add);
@@ -143,10 +143,10 @@ public final class Doctor {
         return first;
     }
 
-    private static List<Problem> await(String check, Future<List<Problem>> result, long nanos) {
+    private static List<Problem> await(String check, Future<List<Problem>> result, TimeLimit time) {
         Problem failure;
         try {
-            return result.get(Math.max(0, nanos), TimeUnit.NANOSECONDS);
+            return time.await(result);
         } catch (TimeoutException e) {
             failure = DoctorFinding.CHECK_TIMED_OUT.of();
         } catch (ExecutionException e) {
