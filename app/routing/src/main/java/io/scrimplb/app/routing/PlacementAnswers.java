@@ -66,13 +66,13 @@ public final class PlacementAnswers implements MembershipEvents {
             control.runAfterAnnouncements(registry -> release(registry, member, inquiry));
             return;
         }
-        var unused = control.change(registry -> {
+        // A busy control thread delays announcements. An answer that overtook them would describe the former target.
+        control.runAfterAnnouncements(registry -> {
             waiting.remove(member.id());
             if (registry.spec().equals(control.spec())) {
                 registry.placement(member, inquiry, this::isOpen)
                         .ifPresent(placement -> answers.accept(member.id(), placement));
             }
-            return false;
         });
     }
 
