@@ -10,7 +10,10 @@ public interface Membership extends MessageSender, AutoCloseable {
     /** Returns the current view of the cluster. */
     ClusterView view();
 
-    /** Returns whether this member has joined or created a cluster. Once true, the result never changes. */
+    /**
+     * Returns whether this member has joined or created a cluster, so that {@link #view} lists its members. Once true,
+     * the result never changes.
+     */
     boolean joined();
 
     /**

@@ -423,6 +423,7 @@ public final class JGroupsMembership implements Membership {
                             + " starting alone, and will join the others once it has read their addresses");
                 }
                 stack.channel().connect(spec.clusterName());
+                dispatcher.awaitFirstView();
                 joined.complete(null);
                 return;
             } catch (SeedDiscovery.JoinAbortedException e) {

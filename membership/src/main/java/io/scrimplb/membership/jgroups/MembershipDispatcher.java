@@ -27,6 +27,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -64,6 +65,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final FailureLog failures = new FailureLog(log, "membership events");
 
     private final LongAdder dropped = new LongAdder();
+    private final CountDownLatch firstView = new CountDownLatch(1);
     private final AtomicBoolean suspectsChanged = new AtomicBoolean();
     private volatile @Nullable JChannel channel;
     private volatile Predicate<Address> suspected = address -> false;
@@ -119,6 +121,11 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
 
     ClusterView view() {
         return view;
+    }
+
+    /** Waits until {@link #view} returns a view that JGroups has delivered, or the dispatcher is closed. */
+    void awaitFirstView() throws InterruptedException {
+        firstView.await();
     }
 
     AnnouncementExchange exchange() {
@@ -244,6 +251,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         joined = true;
         ClusterView next = publishable();
         view = next;
+        firstView.countDown();
         runSafely(() -> whenViewChanged.accept(next));
         // Publish the view first, so that listeners know a member before they receive its announcement.
         runSafely(() -> events.viewChanged(next));
@@ -349,6 +357,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        firstView.countDown();
         thread.shutdownNow();
     }
 }

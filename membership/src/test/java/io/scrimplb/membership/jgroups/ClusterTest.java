@@ -142,6 +142,14 @@ abstract class ClusterTest {
 
     Node start(MembershipSpec spec, Credentials credentials, ProtocolVersions versions, SeedProvider source)
             throws Exception {
+        Node node = open(spec, credentials, versions, source);
+        node.membership().join();
+        return node;
+    }
+
+    /** Returns a member that has not begun to join. */
+    Node open(MembershipSpec spec, Credentials credentials, ProtocolVersions versions, SeedProvider source)
+            throws Exception {
         RecordedEvents told = new RecordedEvents();
         Node node = new Node(
                 JGroupsMembership.open(spec, credentials, versions, realTime ? System::nanoTime : clock, source, told),
@@ -154,7 +162,6 @@ abstract class ClusterTest {
             // A load balancer would create a second cluster if the coordinator answered too slowly.
             node.stack().<GMS>findProtocol(GMS.class).setMaxJoinAttempts(0);
         }
-        node.membership().join();
         return node;
     }
 

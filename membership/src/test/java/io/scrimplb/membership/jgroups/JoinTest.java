@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +36,24 @@ class JoinTest extends ClusterTest {
                 .containsExactly(Role.LOAD_BALANCER, Role.BACKEND);
         assertThat(lb.told().outsiders).isEmpty();
         assertThat(lb.told().threads).hasSize(1);
+    }
+
+    @Test
+    void aMemberThatHasJoinedSeesTheOthersEvenIfItsEventsAreLate() throws Exception {
+        loadBalancer("lb");
+        Node backend = open(spec(Role.BACKEND, "web-1"), null, ProtocolVersions.OWN, seeds);
+        var connected = new CompletableFuture<Void>();
+        backend.membership().threads().get(1).execute(connected::join);
+        var membersWhenJoined = new CompletableFuture<Integer>();
+        backend.membership().runWhenJoined(() -> membersWhenJoined.complete(backend.members()));
+
+        backend.membership().join();
+        await().until(backend.membership().channel()::isConnected);
+        connected.complete(null);
+
+        assertThat(membersWhenJoined)
+                .succeedsWithin(Duration.ofMillis(PATIENCE_MILLIS))
+                .isEqualTo(2);
     }
 
     @Test
