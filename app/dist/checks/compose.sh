@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs the Compose guide on two machines that have only Docker: 'server', and 'home' behind NAT. It uses the stand-ins and
-# the functions of guides.sh and docker.sh.
+# the functions of guides.sh and docker.sh. If EXECUTABLE names a native executable, the guide builds and runs its image.
 
 compose_guide=getting-started/compose.md
 compose_directory=/home/admin/scrimp-lb/app/dist/docker
@@ -13,7 +13,7 @@ check_compose() {
   prepare_compose_build
   check_compose_start
   check_compose_first_site
-  check_compose_full_machine
+  [[ -n $executable ]] || check_compose_full_machine
   check_compose_sites
   check_compose_console
   check_compose_admin_network
@@ -22,9 +22,11 @@ check_compose() {
   check_compose_backup
   check_compose_ready_images
   check_compose_second_machine
-  check_health_check_cost
+  check_compose_survival
   check_compose_upgrade
   check_console_tasks
+  check_health_check_cost
+  check_server_memory
   shut_down home
   shut_down server
   ip -n internet link delete server
@@ -59,6 +61,7 @@ make_compose_machines() {
   done
   tar -C "$top" --exclude target --exclude .git --exclude node_modules --exclude .env -c . \
     | on server runuser --login admin --command 'mkdir scrimp-lb && tar -C scrimp-lb -x'
+  [[ -z $executable ]] || select_native_image
   local limit='mem_limit: 256m' memory=''
   if [[ $(on server docker info --format '{{.MemoryLimit}}') != true ]]; then
     say "Docker cannot limit a container's memory here, so the load balancer only plans for one of 256 MB"
@@ -74,6 +77,14 @@ services:
       SCRIMP_ACME_DIRECTORY: https://acme.test:14000/dir
       SCRIMP_ACME_CA: /pebble.crt
 END
+}
+
+# Makes the checkout on the server the context of Dockerfile.native, so that the commands of the guide stay the same.
+select_native_image() {
+  local checkout=$work/server/root/home/admin/scrimp-lb
+  cp "$executable" "$checkout/scrimp"
+  cp "$docker"/{entry,make-root,with-secret} "$checkout"
+  cp "$docker/Dockerfile.native" "$checkout/app/dist/docker/Dockerfile"
 }
 
 make_server_small() {
@@ -156,7 +167,8 @@ check_compose_start() {
   # The start must accept a network that Compose has not created. check_console_tasks starts without one.
   quietly on server docker network create web
   patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
-  has_class_archive "the load balancer" "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
+  [[ -n $executable ]] \
+    || has_class_archive "the load balancer" "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
   say "one command builds and starts the image, which has $(($(inspect_on_server scrimp-lb .Size) / 1000000)) MB"
 }
 
@@ -165,6 +177,7 @@ check_compose_first_site() {
   yaml_of Serve | install -D -m 644 /dev/stdin "$work/server/root/home/admin/blog/compose.yaml"
   follow_compose 'Serve a container'
   await "the first site" site_answers 'Hello 200' blog.example.com
+  kill "$sampler"
   read -r peak largest <"$work/peak"
   say "the peak of anonymous memory until the first site was $peak of $server_megabytes MB: $largest"
   ((peak <= server_megabytes)) || fail "the start needs more memory than a machine with 512 MB has"
@@ -181,12 +194,13 @@ check_compose_full_machine() {
   quietly on server systemctl is-active applications
   quietly on server systemctl stop applications
   rm "$source"
-  kill "$sampler"
-  if [[ -n $confined ]]; then
-    has "processes that the kernel has killed" 'oom_kill 0' "$(cat /run/memory-group/memory.oom_control)"
-    echo -1 >/run/memory-group/memory.limit_in_bytes
-  fi
+  # The later builds need more memory. Those of the native image do not, so it keeps the limit to the end.
+  [[ -z $confined ]] || echo -1 >/run/memory-group/memory.limit_in_bytes
   say "on a full machine, an upgrade stops and the site stays online: $(grep -o -m 1 'Building the image needs.*is free' <<<"$output")"
+}
+
+check_server_memory() {
+  [[ -z $confined ]] || has "processes that the kernel has killed" 'oom_kill 0' "$(cat /run/memory-group/memory.oom_control)"
 }
 
 check_compose_sites() {
@@ -436,20 +450,30 @@ check_compose_second_machine() {
 # because it is still compiling its code.
 engine_time() {
   # shellcheck disable=SC2016
-  on server awk '/^usage_usec/ { all = $2 } /[(]java[)]/ { printf "%.0f", all - ($14 + $15) * 10000 }' \
+  on server awk '/^usage_usec/ { all = $2 } /[(](java|scrimp)[)]/ { printf "%.0f", all - ($14 + $15) * 10000 }' \
     /sys/fs/cgroup/system.slice/cpu.stat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/stat"
 }
 
-check_health_check_cost() {
-  local rounds=20 round before cost interval
+# exec_cost COMMAND...: the microseconds of CPU time that it takes to run the command in the load balancer's container.
+exec_cost() {
+  local rounds=20 round before
   before=$(engine_time)
   for ((round = 0; round < rounds; round++)); do
-    quietly on server docker exec scrimp-lb-1 scrimp healthcheck
+    quietly on server docker exec scrimp-lb-1 "$@"
   done
-  cost=$((($(engine_time) - before) / rounds))
+  echo $((($(engine_time) - before) / rounds))
+}
+
+check_health_check_cost() {
+  local cost empty interval
+  empty=$(exec_cost true)
+  cost=$(exec_cost scrimp healthcheck)
   interval=$(($(inspect_on_server scrimp-lb 'json .Config.Healthcheck.Interval') / 1000))
-  say "a health check takes $((cost / 1000)) ms of CPU time every $((interval / 1000000)) s"
+  say "a health check takes $((cost / 1000)) ms of CPU time every $((interval / 1000000)) s; an empty command takes $((empty / 1000)) ms"
   ((cost * 1000 < interval)) || fail "the health check takes more than 0.1 % of a core"
+}
+
+check_compose_survival() {
   same "restarts of the load balancer" 0 "$(inspect_on_server scrimp-lb-1 .RestartCount)"
   say "its peak memory: $(on server grep VmHWM "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/status" | xargs)"
 }
