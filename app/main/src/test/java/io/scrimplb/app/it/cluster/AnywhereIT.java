@@ -24,6 +24,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -108,6 +110,16 @@ class AnywhereIT {
         return new ObjectMapper().readTree(fabric.api(host, port, "/api/v1/status"));
     }
 
+    /** Returns for each application whether the load balancer reaches it through a tunnel. */
+    private Map<String, Boolean> tunnelled(String loadBalancer) throws Exception {
+        return status(loadBalancer, 9494)
+                .path("applications")
+                .valueStream()
+                .collect(Collectors.toMap(
+                        application -> application.path("name").asText(),
+                        application -> application.toString().contains("[100:")));
+    }
+
     private void awaitCalm(int members, List<String> loadBalancers, List<String> backends) {
         Waiting.until("all are there, and nobody lists a problem", () -> {
             List<JsonNode> all = new ArrayList<>();
@@ -187,10 +199,10 @@ class AnywhereIT {
                 .start();
 
         served("lb1", "blog", "shop");
-        Waiting.until("both are reached without a tunnel", () -> {
-            String status = status("lb1", 9494).toString();
-            return status.contains("blog.test") && status.contains("shop.test") && !status.contains("[100:");
-        });
+        // The backend with the token might be behind a relay on this machine, so its address proves nothing.
+        Waiting.until(
+                "only the backend with the secret is reached without a tunnel",
+                () -> tunnelled("lb1").equals(Map.of("blog", false, "shop", true)));
         assertThat(trusted.report() + lb.report()).doesNotContain("does not answer at", "does not respond at");
 
         trusted.kill();
