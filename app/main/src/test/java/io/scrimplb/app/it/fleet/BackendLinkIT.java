@@ -58,14 +58,19 @@ class BackendLinkIT {
         Scrimp first = balancer(1);
         first.awaitLog("taking the virtual IP");
         Scrimp second = balancer(2);
+        // A new load balancer does not stand in for another before it has learnt the routes from it.
+        String readiness = "curl -s --noproxy '*' -o /dev/null -w '%{http_code}' 127.0.0.1:9494/readyz || true";
+        Waiting.until(
+                "the second is ready",
+                () -> fabric.output("lb2", "sh", "-c", readiness).equals("200"));
         if (holder == 2) {
-            Waiting.until(
-                    "both are members", () -> status("lb1").path("members").size() == 2);
             first.signal("STOP");
             second.awaitLog("taking the virtual IP");
             first.signal("CONT");
         }
         backend("web");
+        first.awaitLog("application web: routed");
+        second.awaitLog("application web: routed");
         awaitAnswer("web");
 
         cut(holder, "web", 3);

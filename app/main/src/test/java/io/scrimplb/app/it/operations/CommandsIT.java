@@ -70,7 +70,7 @@ class CommandsIT {
                         certificate -> assertThat(certificate)
                                 .contains(
                                         "No certificate covers blog.example.com, shop.example.com",
-                                        "Add a certificate"));
+                                        "Upload a certificate"));
 
         Scrimp drain = launch("one", "drain", "--backend", "web", "--wait").run();
         assertThat(drain.awaitExit()).isZero();

@@ -148,7 +148,10 @@ public final class DnsProviderSchema {
      *
      * @param url empty for the provider's public API */
     public static Optional<DnsProvider> withToken(Provider provider, Optional<URI> url, String token) {
-        return Optional.ofNullable(PUBLIC_APIS.get(provider))
-                .map(usual -> new DnsProvider.Api(provider, url.orElse(URI.create(usual)), token));
+        String usual = PUBLIC_APIS.get(provider);
+        if (usual == null) {
+            return Optional.empty();
+        }
+        return Optional.of(new DnsProvider.Api(provider, url.orElse(URI.create(usual)), token));
     }
 }
