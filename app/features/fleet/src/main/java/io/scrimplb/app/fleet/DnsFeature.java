@@ -145,11 +145,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
         }
     }
 
-    /**
-     * Removes this load balancer from DNS, and records how long shutdown must wait for cached answers to expire.
-     *
-     * <p>Call this before marking the load balancer as not ready. Otherwise, shutdown skips the wait.
-     */
+    /** Removes this load balancer from DNS, and records how long shutdown must wait for cached answers to expire. */
     @Override
     public void leave() {
         Duration wait = service == null ? Duration.ZERO : service.leave();

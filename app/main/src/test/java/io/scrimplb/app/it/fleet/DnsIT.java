@@ -17,6 +17,7 @@ import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.Readiness;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.DatagramPacket;
@@ -31,12 +32,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Load balancers in this process, with dig, dnsperf and Knot. */
 @Tag(Part.PROGRAMS)
@@ -92,8 +96,10 @@ class DnsIT {
         dig.await(ZONE, "127.0.0.1");
     }
 
-    @Test
-    void aLoadBalancerThatStopsLeavesTheAnswersAndTheVirtualIpBeforeItClosesItsPorts() throws Exception {
+    /** Resolvers have the address of a load balancer that was ready a moment ago, too. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLoadBalancerThatStopsLeavesTheAnswersAndTheVirtualIpBeforeItClosesItsPorts(boolean stillReady) throws Exception {
         int port = Ports.any();
         Dig dig = new Dig(port);
         Path calls = directory.resolve("calls");
@@ -110,6 +116,10 @@ class DnsIT {
         // Shows that it has heard how long the other one wants it to wait.
         new Dig(ownPort).await(ZONE, "127.0.0.1", "192.0.2.1");
         int listener = leaving.listeners().values().iterator().next().getPort();
+        if (!stillReady) {
+            leaving.feature(Readiness.class).orElseThrow().leave();
+            new Dig(ownPort).await(ZONE, "192.0.2.1");
+        }
 
         CompletableFuture<Boolean> drained = new CompletableFuture<>();
         Thread stop = new Thread(() -> drained.complete(leaving.drain()));
@@ -118,6 +128,7 @@ class DnsIT {
             dig.await(ZONE, "192.0.2.1");
             Waiting.until("moved", () -> Files.readString(calls).contains("staying take 192.0.2.100"));
             Waiting.until("released", () -> Files.readString(calls).contains("leaving release 192.0.2.100"));
+            Waiting.until("it waits or has stopped", () -> waitsForResolvers(stop) || drained.isDone());
 
             assertThat(HttpClientConnection.get(listener, "any.test", "/").body())
                     .isNotEmpty();
@@ -127,6 +138,13 @@ class DnsIT {
             stop.interrupt();
             stop.join();
         }
+    }
+
+    private static boolean waitsForResolvers(Thread thread) {
+        return Stream.of(thread.getStackTrace())
+                .map(StackTraceElement::getMethodName)
+                .toList()
+                .containsAll(List.of("awaitResolvers", "sleep"));
     }
 
     @Test

@@ -90,7 +90,7 @@ public enum FeatureGroup {
             List.of(
                     ORCHESTRATOR,
                     GOODBYE,
-                    DNS, // Before "not ready", or DNS_EXPIRY would not wait.
+                    DNS,
                     READINESS, // New clients go elsewhere from here on.
                     VIRTUAL_IP,
                     DNS_EXPIRY,

@@ -94,6 +94,10 @@ public final class DnsService implements AutoCloseable {
     private final Map<String, Long> leftOut = new HashMap<>();
 
     private List<InetAddress> advertised = List.of();
+
+    /** When we last stopped advertising our addresses. At the start, so long ago that no resolver has them. */
+    private long withdrawnNanos = startedNanos - TimeUnit.MILLISECONDS.toNanos(DnsHeartbeat.MAX_MILLIS);
+
     private Map<String, String> answeredChallenges = Map.of();
     private long ticks;
     private boolean leaving;
@@ -255,6 +259,9 @@ public final class DnsService implements AutoCloseable {
     private void exchange(PeerView view, boolean serves, long now) {
         List<InetAddress> own = serves && config.handOut() && !leaving ? publicAddresses(view) : List.of();
         boolean due = ticks++ % TICKS_PER_HEARTBEAT == 0 || !own.equals(advertised) || replaced;
+        if (own.isEmpty() && !advertised.isEmpty()) {
+            withdrawnNanos = now;
+        }
         advertised = own;
         DnsHeartbeat heartbeat = heartbeat(own, now);
         live.receive(view.self(), heartbeat.withStopWait(stopWaitOf(view.self(), now)), now);
@@ -396,12 +403,13 @@ public final class DnsService implements AutoCloseable {
      * Permanently removes this load balancer from the DNS answers.
      *
      * @return how long resolvers may still send clients here, capped at {@code max-stop-wait}; zero if no other load
-     *     balancer is available
+     *     balancer is available. The time since this load balancer ceased to be ready is deducted
      */
     public Duration leave() {
         long millis;
         synchronized (this) {
-            millis = advertised.isEmpty() ? 0 : live.stopWaitMillis();
+            long unlisted = advertised.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - withdrawnNanos) : 0;
+            millis = Math.max(0, live.stopWaitMillis() - unlisted);
             leaving = true;
         }
         tick();
