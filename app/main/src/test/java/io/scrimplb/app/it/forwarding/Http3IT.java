@@ -39,7 +39,6 @@ import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
@@ -330,10 +329,13 @@ class Http3IT {
                   const text = await (await fetch(path, options)).text();
                   return await protocol(path) + ' ' + text;
                 };""");
-        AtomicInteger tries = new AtomicInteger();
+        awaitHttp3OnPage(browser);
+    }
+
+    private static void awaitHttp3OnPage(Browser browser) {
         Waiting.until(
                 "Chromium uses HTTP/3",
-                () -> browser.run("return ask('/try" + tries.incrementAndGet() + "')")
+                () -> browser.run("return ask('/try' + (window.tries = (window.tries ?? 0) + 1))")
                         .equals("h3 hello stranger"));
     }
 
@@ -383,6 +385,8 @@ class Http3IT {
                 application.mayEnd.release();
                 assertThat(running.awaitExit()).isZero();
                 running = next;
+                // A handshake that spans two handovers times out, and Chromium then keeps to TCP for five minutes.
+                awaitHttp3OnPage(browser);
             }
 
             ending.set(true);

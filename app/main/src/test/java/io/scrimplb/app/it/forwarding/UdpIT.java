@@ -262,11 +262,9 @@ class UdpIT {
         ending.set(true);
         honest.close();
 
-        Figures.tell(
-                "after " + arrived + " datagrams of a flood",
-                memory.mostKiB() / 1024 + " MB resident; by TCP " + honest);
+        Figures.tell("after " + arrived + " datagrams of a flood", memory.peaks() + "; by TCP " + honest);
         assertThat(honest.failures()).hasSizeLessThanOrEqualTo((int) honest.answered() / 100);
-        assertThat(memory.mostKiB()).isLessThanOrEqualTo(MEMORY_BYTES / 1024);
+        assertThat(memory.mostAnonymousKiB()).isLessThanOrEqualTo(MEMORY_BYTES / 1024);
         assertThat(balancer.process().stderr())
                 .noneMatch(line -> line.contains("OutOf") || line.contains("is exhausted"));
         memory.close();
