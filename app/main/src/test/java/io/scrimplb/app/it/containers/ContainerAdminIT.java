@@ -39,7 +39,7 @@ class ContainerAdminIT {
         fabric.behindNat("host", "lb");
         fabric.output("application", "ip", "route", "add", ADMIN, "via", fabric.address(1));
         rig.scrimp("lb")
-                .environment("JAVA_TOOL_OPTIONS", "-Dscrimp.bridged=true")
+                .property("scrimp.bridged", true)
                 .environment("STATE_DIRECTORY", state.toString())
                 .environment("SCRIMP_ADMIN_ADDRESS", ADMIN + ":9494")
                 .environment("SCRIMP_GENERATE_ADMIN_TOKEN", "true")

@@ -66,6 +66,9 @@ class OrchestratorPartitionIT {
 
         running.get("lb1").kill();
         start("lb1");
+        // Told to forget before this, it would forget the load balancer that has the order.
+        Waiting.until(
+                "it has met the other", () -> status("lb1").path("workers").size() == 2);
         Waiting.until("it waits again", () -> obstacle("lb1").contains("no ledger (the list of ordered machines"));
         forget();
         Waiting.until("it has the order back", () -> machines("lb1").size() == 1);
