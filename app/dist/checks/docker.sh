@@ -48,20 +48,22 @@ start_containers() {
 
 visit() { get --cacert "$work/providers/pebble.crt" --resolve "$1:443:$public" --max-time 20 "https://$1/"; }
 balancer_pid() { on host systemctl show --value --property MainPID scrimplb; }
+anonymous_memory() { on host awk '/^RssAnon:/ { print $2 }' "/proc/$(balancer_pid)/status"; }
+is_small() { (($(anonymous_memory | tee -a /dev/stderr) < memory_limit)); }
 has_socket() { on host grep -Eq "^Groups:.*\b$(on host stat -c %g /run/docker.sock)\b" "/proc/$(balancer_pid)/status"; }
 
 # check_all_sites WHEN
 check_all_sites() {
-  local number memory
+  local number
   for ((number = 1; number < containers; number++)); do
     await "container $number $1" prints Hello visit "site$number.example.com"
   done
   await "the container with a port $1" prints Hello get "http://$public:8600/"
   await "the PHP site $1" prints 42 visit shop.example.com
   await "a single JVM $1" prints 1 on host pgrep -c java
-  memory=$(on host awk '/^RssAnon:/ { print $2 }' "/proc/$(balancer_pid)/status")
-  ((memory < memory_limit)) || fail "the load balancer has $memory kB of anonymous memory $1"
-  say "$1, one JVM with $((memory / 1000)) MB of anonymous memory serves $containers containers and a PHP site"
+  # A process that has just started holds memory for compiling, which Java returns every five seconds.
+  await "less than $memory_limit kB of anonymous memory $1" is_small
+  say "$1, one JVM with $(($(anonymous_memory) / 1000)) MB of anonymous memory serves $containers containers and a PHP site"
 }
 
 check_one_command() {
