@@ -85,6 +85,23 @@ final class Substitutions {
         static native Set<X509Certificate> getTrustedCerts(KeyStore store);
     }
 
+    /**
+     * The builder fixes this policy at 30 seconds, before {@code Main} can turn the cache off. A remembered address may
+     * belong to another container by then.
+     */
+    @TargetClass(className = "sun.net.InetAddressCachePolicy")
+    static final class NoAddressCache {
+        @Substitute
+        static int get() {
+            return 0;
+        }
+
+        @Substitute
+        static int getNegative() {
+            return 0;
+        }
+    }
+
     /** Method handles that are created at run time are interpreted, so Netty's busiest ones become plain calls. */
     @TargetClass(className = "io.netty.util.internal.PlatformDependent0")
     static final class PlainCalls {

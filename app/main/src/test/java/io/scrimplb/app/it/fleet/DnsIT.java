@@ -99,7 +99,8 @@ class DnsIT {
     /** Resolvers have the address of a load balancer that was ready a moment ago, too. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aLoadBalancerThatStopsLeavesTheAnswersAndTheVirtualIpBeforeItClosesItsPorts(boolean stillReady) throws Exception {
+    void aLoadBalancerThatStopsLeavesTheAnswersAndTheVirtualIpBeforeItClosesItsPorts(boolean stillReady)
+            throws Exception {
         int port = Ports.any();
         Dig dig = new Dig(port);
         Path calls = directory.resolve("calls");

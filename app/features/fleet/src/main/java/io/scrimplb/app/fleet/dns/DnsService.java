@@ -408,7 +408,8 @@ public final class DnsService implements AutoCloseable {
     public Duration leave() {
         long millis;
         synchronized (this) {
-            long unlisted = advertised.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - withdrawnNanos) : 0;
+            long unlisted =
+                    advertised.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - withdrawnNanos) : 0;
             millis = Math.max(0, live.stopWaitMillis() - unlisted);
             leaving = true;
         }
