@@ -424,7 +424,9 @@ public final class JGroupsMembership implements Membership {
                 }
                 stack.channel().connect(spec.clusterName());
                 dispatcher.awaitFirstView();
-                joined.complete(null);
+                if (!closing.get()) {
+                    joined.complete(null);
+                }
                 return;
             } catch (SeedDiscovery.JoinAbortedException e) {
                 log.debug("closed while joining");
