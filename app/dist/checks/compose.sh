@@ -14,6 +14,8 @@ check_compose() {
   check_compose_start
   check_compose_first_site
   [[ -n $executable ]] || check_compose_full_machine
+  # Until here, the sampler has told the builds how much memory is free.
+  kill "$sampler"
   check_compose_sites
   check_compose_console
   check_compose_admin_network
@@ -177,7 +179,6 @@ check_compose_first_site() {
   yaml_of Serve | install -D -m 644 /dev/stdin "$work/server/root/home/admin/blog/compose.yaml"
   follow_compose 'Serve a container'
   await "the first site" site_answers 'Hello 200' blog.example.com
-  kill "$sampler"
   read -r peak largest <"$work/peak"
   say "the peak of anonymous memory until the first site was $peak of $server_megabytes MB: $largest"
   ((peak <= server_megabytes)) || fail "the start needs more memory than a machine with 512 MB has"
