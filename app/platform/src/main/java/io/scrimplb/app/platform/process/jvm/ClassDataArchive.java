@@ -116,11 +116,12 @@ public final class ClassDataArchive {
 
     private void writeBase(Path list) throws IOException, InterruptedException {
         train("-XX:DumpLoadedClassList=" + list);
-        // The commands extend picocli, whose class files are too old for a dynamic archive. JDK 25 leaves them out of
-        // this layer too, because the list's "@cp" lines make it link picocli. Keep those lines: without them, 25.0.3
-        // crashes while it writes the other layer.
+        // A few classes of the commands extend picocli, whose class files are too old for a dynamic archive. Only Java
+        // 17 may have them in this layer: later versions crash when they verify them while writing the other one.
+        // Keep the "@cp" lines of the libraries: without them, 25.0.3 crashes there too.
+        boolean withCommands = Runtime.version().feature() == 17;
         List<String> classes = Files.readAllLines(list).stream()
-                .filter(line -> !line.contains(OWN) || (line.startsWith(OWN) && line.contains("/cli/")))
+                .filter(line -> !line.contains(OWN) || (withCommands && line.startsWith(OWN) && line.contains("/cli/")))
                 .toList();
         Files.write(list, classes);
         // Use G1, the only garbage collector that can include heap objects in an archive.
