@@ -85,6 +85,11 @@ final class ProxyUpdater implements ControlOutput {
         return problems;
     }
 
+    @Override
+    public boolean listens() {
+        return listens;
+    }
+
     /**
      * Removes the listeners and routes from a spec. Used when this process serves no clients, as with a dedicated
      * orchestrator.
