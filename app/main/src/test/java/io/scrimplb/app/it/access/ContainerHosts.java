@@ -172,6 +172,15 @@ final class ContainerHosts implements AutoCloseable {
         }
     }
 
+    /** Takes a container off its network, as {@code docker network disconnect} does. It keeps running. */
+    void disconnect(String name) throws IOException {
+        Created container = created.get(name);
+        running.remove(name).server().close();
+        writeHosts();
+        setAddress(container, "");
+        engines.get(container.machine()).event(container.networkOwner(), "disconnect");
+    }
+
     void remove(String name) throws IOException {
         stop(name);
         Created container = created.remove(name);

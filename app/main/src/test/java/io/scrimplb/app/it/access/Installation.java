@@ -169,6 +169,7 @@ final class Installation implements AutoCloseable {
             case "recreate" -> sites.recreate(step.word(1));
             case "network" -> sites.setNetwork(step.word(1), step.word(2).equals("vpn"));
             case "stop-vpn" -> sites.stopVpn(step.word(1));
+            case "disconnect" -> sites.disconnect(step.word(1));
             case "intrude" -> sites.intrude(step.word(1));
             case "move" -> move(step.word(1), step.word(2));
             case "terminate", "kill" -> halt(step.word(1), step.word(0).equals("terminate"));
@@ -253,7 +254,7 @@ final class Installation implements AutoCloseable {
                         route.site() + "-renamed" + serial,
                         present.form(),
                         present.lock().filter(lock -> step.word(3).equals("keeping"))));
-            case "override" -> override(present, step.word(3).equals("on"), step.word(4));
+            case "override" -> override(present, step.word(3), step.word(4));
             case "break" -> intent.isInForce(route) && invalidate(present);
             case "hide" -> intent.isInForce(route) && hide(present);
             case "mend" -> mend(present);
@@ -417,8 +418,13 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Sets or removes a password in the console. The load balancer that acknowledges a password must enforce it. */
-    private boolean override(Definition definition, boolean on, String preferred) throws Exception {
+    /**
+     * Sets or removes a password in the console. The load balancer that acknowledges a password must enforce it.
+     *
+     * @param change {@code on}; {@code off} to delete the override; or {@code reduced} to leave another setting in it
+     */
+    private boolean override(Definition definition, String change, String preferred) throws Exception {
+        boolean on = change.equals("on");
         String balancer = members.isRunning(preferred) ? preferred : peerOf(preferred);
         if (!members.isRunning(balancer)
                 || intent.setting(definition.override()).isPresent() == on) {
@@ -426,7 +432,8 @@ final class Installation implements AutoCloseable {
         }
         if (!on) {
             intent.unset(definition.override());
-            save(balancer, definition.override(), Optional.empty());
+            ObjectNode rest = Site.object().put("queue-timeout", "400ms");
+            save(balancer, definition.override(), change.equals("reduced") ? Optional.of(rest) : Optional.empty());
             return true;
         }
         Route route = definition.route();

@@ -109,6 +109,15 @@ final class SiteContainers {
         return true;
     }
 
+    boolean disconnect(String site) throws IOException {
+        if (!containers.isRunning(site + site)) {
+            return false;
+        }
+        containers.disconnect(site + site);
+        vacancies.put(machines.get(site), members.startStopwatch());
+        return true;
+    }
+
     boolean remove(String site) throws IOException {
         boolean existed = containers.exists(site + site);
         labelled(site)

@@ -34,7 +34,7 @@ final class Stories {
             "define APP FORM LOCK > rename APP dropping; tidy APP > (reopen APP|protect APP LOCK|sweep SITE)",
             "define APP FORM LOCK > delete APP; (tidy APP|) > define APP FORM (open|path|whole)",
             "define APP FORM LOCK > define APP FORM (open|path) > (reopen APP|sweep SITE)",
-            "define APP FORM open; override APP on LB > override APP off (lb1|LB) >",
+            "define APP FORM open; override APP on LB > override APP (off|reduced) (lb1|LB) >",
             "define APP FORM (open|LOCK); override APP on lb1 > rename APP keeping > (recreate SITE|reopen APP)",
             "define APP FORM whole > override APP on lb1; (protect APP open|override APP off lb1) >",
             "define APP FORM whole > > second-password APP lb1",
@@ -50,6 +50,7 @@ final class Stories {
             "define SITE /shop FORM open; define SITE /shop/admin (file|host) LOCK"
                     + " > (hide|delete) SITE /shop/admin > (mend|reopen) SITE /shop/admin",
             "define APP FORM open > (stop|remove) SITE; intrude SITE > start SITE",
+            "network SITE (own|vpn); define APP (file|label) open > disconnect SITE; intrude SITE > start SITE",
             "network SITE vpn; define APP (file|label) open > stop-vpn SITE; intrude SITE > (start SITE|network SITE own)",
             "move SITE lb1; add APP (open|LOCK) > (stop|remove) SITE; intrude SITE > start SITE",
             "move SITE lb1; define SITE * FORM open > > mistype APP; define APP FORM open");
