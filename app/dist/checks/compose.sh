@@ -240,10 +240,15 @@ check_compose_sites() {
   say "a container and a port of the host are served; a deploy loses no request"
 }
 
+# addresses_have_settled NETWORK: a new container's interface gets its IPv6 address a second or two after its start. Chromium
+# then aborts all its requests with ERR_NETWORK_CHANGED.
+addresses_have_settled() { [[ $(ip -n "$1" -6 -brief address show tentative) != *' UP '* ]]; }
+
 # check_console_link NETWORK BEGINNING_OF_LINK: opens the link that the last commands printed.
 check_console_link() {
   local link
   link=$(grep -o "$2/#/login/.*" "$work/server/output")
+  await "the addresses of $1" addresses_have_settled "$1"
   has "the console at $2" wiki.example.com "$(in_network "$1" timeout "$patience" chromium --headless --no-sandbox \
     --no-proxy-server --user-data-dir="$(mktemp -d)" --ignore-certificate-errors --virtual-time-budget=10000 \
     --host-resolver-rules="MAP *.example.com $public" --dump-dom "$link" 2>/dev/null)"

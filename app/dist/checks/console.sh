@@ -13,6 +13,7 @@ check_console_tasks() {
   driver=$!
   await "ChromeDriver" in_network server bash -c ': </dev/tcp/127.0.0.1/9515'
   session=$(in_network server python3 "$checks/browser.py" start)
+  await "the addresses of the server" addresses_have_settled server
   browse visit "$(grep -o 'http://127.0.0.1:9494/#/login/.*' "$work/server/output")"
   check_adding_site
   check_uploading_certificate
