@@ -5,6 +5,7 @@ import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -106,20 +107,24 @@ final class NativeMemoryGuard {
      * buffers have not taken yet is not included, because they may need it at any time.
      */
     static LongSupplier ceilingOfProcess(MemoryBudget budget) {
-        Runtime jvm = Runtime.getRuntime();
         List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
-        long fixed = residentBytes() - (jvm.totalMemory() - jvm.freeMemory()) - codeBytes();
-        long most = jvm.maxMemory() - MemoryBudget.HEAP_RESERVE_BYTES + MemoryBudget.DIRECT_BYTES;
+        long fixed = residentBytes() - heap().getUsed() - codeBytes();
+        long most = Runtime.getRuntime().maxMemory() - MemoryBudget.HEAP_RESERVE_BYTES + MemoryBudget.DIRECT_BYTES;
         return () -> {
             long direct =
                     pools.stream().mapToLong(BufferPoolMXBean::getMemoryUsed).sum();
             // The budget includes the native memory of TLS, compression and ordinary QUIC connections.
-            long taken = jvm.totalMemory()
+            long taken = heap().getCommitted()
                     + Math.max(direct, budget.takenBufferBytes())
                     + budget.used(Area.HEAP)
                     + budget.used(Area.BUFFERS);
             return fixed + codeBytes() + Math.min(taken, most);
         };
+    }
+
+    /** {@link Runtime#totalMemory} would not do, because in a native executable it is always the maximum. */
+    private static MemoryUsage heap() {
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     }
 
     private static long codeBytes() {
