@@ -40,11 +40,13 @@ final class Substitutions {
         void warmUp() {}
     }
 
-    /** There is no HotSpot to tune. */
+    /** There is no HotSpot to tune, and none that would trim the native heap. */
     @TargetClass(MemorySaver.class)
-    static final class NoMemorySaver {
+    static final class OnlyTrimming {
         @Substitute
-        static void start(Role role, OptionalLong limitBytes) {}
+        static void start(Role role, OptionalLong limitBytes) {
+            NativeHeap.startTrimming();
+        }
     }
 
     /**
