@@ -60,7 +60,7 @@ jobs:
       - run: gunzip -c app/target/native/scrimp-*.gz >scrimp-native && chmod 755 scrimp-native
       - uses: ./.github/actions/debian
         with:
-          command: env EXECUTABLE=/src/scrimp-native .ci/full programs network floods protection
+          command: env EXECUTABLE=/src/scrimp-native .ci/full programs network floods protection compose
       - uses: actions/upload-artifact@v4
         with:
           name: native-${{ matrix.runner }}
