@@ -30,17 +30,20 @@ class RolloutSimulationTest {
     private static final List<String> VERSIONS = List.of("1.0.1", "1.0.2", "1.1.0", "1.1.1", "2.0.0", "0.9.0");
 
     @Test
-    void incompatibleVersionsNeverServeTogetherAndAllAgreeInTheEnd() {
+    void incompatibleVersionsNeverServeTogetherAndAllAgreeInTheEnd() throws RolloutAction.Refused {
         for (int seed = 0; seed < SEEDS; seed++) {
             History history = new History(seed, false);
             history.run();
             assertThat(history.balancers.stream().map(SimulatedBalancer::roles).distinct())
                     .as("seed %d", seed)
                     .hasSize(1);
-            assertThat(history.balancers.get(0).plan().versions())
-                    .as("seed %d", seed)
-                    .matches(all -> all.stream().anyMatch(entry -> entry.role() == RolloutPlan.Role.SERVING)
-                            || all.stream().allMatch(entry -> entry.role() == RolloutPlan.Role.ROLLED_BACK));
+            history.promoteIfOnlyReplacedVersionsAreLeft();
+            for (SimulatedBalancer balancer : history.balancers) {
+                assertThat(balancer.plan().versions())
+                        .as("seed %d", seed)
+                        .matches(all -> all.stream().anyMatch(entry -> entry.role() == RolloutPlan.Role.SERVING)
+                                || all.stream().allMatch(entry -> entry.role() == RolloutPlan.Role.ROLLED_BACK));
+            }
         }
     }
 
@@ -111,6 +114,22 @@ class RolloutSimulationTest {
             Arrays.fill(cutOff, false);
             for (int second = 0; second < 2 * Rollout.GRACE.toSeconds(); second++) {
                 pass(second, 0);
+            }
+        }
+
+        /** Only the operator brings back a version that an incompatible one has replaced. */
+        void promoteIfOnlyReplacedVersionsAreLeft() throws RolloutAction.Refused {
+            SimulatedBalancer at = balancers.get(0);
+            List<RolloutPlan.Entry> left = at.plan().versions().stream()
+                    .filter(entry -> entry.role() != RolloutPlan.Role.ROLLED_BACK)
+                    .toList();
+            if (!left.isEmpty()
+                    && left.stream()
+                            .allMatch(entry -> entry.role() == RolloutPlan.Role.REPLACED
+                                    && !entry.version()
+                                            .isSameReleaseLine(at.plan().current()))) {
+                at.decide(RolloutAction.PROMOTE, left.get(0).version().text());
+                pass(0, 0);
             }
         }
 

@@ -263,6 +263,12 @@ class RolloutHistoryTest {
         private void checkJoinWhileBackendsAreDead() {
             Host joining = fleet.randomHost();
             Set<String> before = site.at(joining).serves();
+            // Until it has heard of the absent backends, a compatible version may stand in for theirs.
+            Set<String> compatible = site.backends.stream()
+                    .map(backend -> backend.version)
+                    .filter(version -> lines(before).containsAll(lines(Set.of(version))))
+                    .filter(version -> !site.at(joining).showsRolledBack(version))
+                    .collect(Collectors.toSet());
             site.backends.stream()
                     .filter(backend -> before.contains(backend.version))
                     .forEach(backend -> backend.stop(false));
@@ -270,7 +276,7 @@ class RolloutHistoryTest {
             fleet.run(4_000);
             site.observer = balancer -> assertThat(balancer.serves())
                     .as("at %s after a join", balancer.host.name)
-                    .isSubsetOf(before);
+                    .isSubsetOf(balancer.isCaughtUp() ? before : compatible);
             joining.start();
             fleet.run(9_000);
             assertThat(site.at(joining).isReady()).isTrue();
