@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.planner.Source;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,9 @@ final class KnownMember {
     private boolean suspected;
     private @Nullable Absence absence;
     private @Nullable Instant forgottenAt;
+
+    /** The absence from which the member has returned, until it has announced its applications again. */
+    private @Nullable Absence lastAbsence;
 
     KnownMember(String handle, Member member, boolean self) {
         this.handle = handle;
@@ -80,6 +85,11 @@ final class KnownMember {
         return absence != null;
     }
 
+    /** Returns whether the announcement is from before an absence, which may have ended. */
+    boolean isOutdated() {
+        return absence != null || lastAbsence != null;
+    }
+
     boolean hasAnnounced() {
         return facts != null;
     }
@@ -102,9 +112,10 @@ final class KnownMember {
 
     /** Returns whether this changes anything. */
     boolean setAnnouncement(Announcement next, MemberFacts proven) {
-        boolean changed = !next.equals(announcement) || !proven.equals(facts);
+        boolean changed = !next.equals(announcement) || !proven.equals(facts) || lastAbsence != null;
         announcement = next;
         facts = proven;
+        lastAbsence = null;
         return changed;
     }
 
@@ -124,6 +135,7 @@ final class KnownMember {
 
     void rejoin(Member seen) {
         member = seen;
+        lastAbsence = Objects.requireNonNullElse(lastAbsence, absence);
         absence = null;
         forgottenAt = null;
     }
@@ -176,8 +188,29 @@ final class KnownMember {
                 || (own.hasPort() && own.applicationPort() == earlier.applicationPort());
     }
 
+    /** Returns the member's definitions as the planner sees them. */
+    Stream<Definition> definitions(Instant now) {
+        Optional<Source> source = toSource(now);
+        Optional<Source> ofContainers = sourceOfContainers(now);
+        return announcement.applications().stream()
+                .flatMap(application -> (application.hasContainerAddress() ? ofContainers : source)
+                        .map(from -> new Definition(application, from)).stream());
+    }
+
+    /**
+     * For its containers, a member that has returned counts as absent until it has announced them again, because their
+     * addresses may have gone to other containers meanwhile.
+     */
+    Optional<Source> sourceOfContainers(Instant now) {
+        return toSource(lastAbsence == null ? absence : lastAbsence, now);
+    }
+
     /** Returns the member as the planner sees it, or empty if it has not announced anything yet. */
     Optional<Source> toSource(Instant now) {
+        return toSource(absence, now);
+    }
+
+    private Optional<Source> toSource(@Nullable Absence away, Instant now) {
         return Optional.ofNullable(facts)
                 .map(proven -> new Source(
                         Source.Kind.MEMBER,
@@ -188,13 +221,13 @@ final class KnownMember {
                         member.address().getAddress(),
                         announcement.advertiseAddress(),
                         announcement.tunnel(),
-                        presence(now),
+                        presence(away, now),
                         forgottenAt));
     }
 
-    private Source.Presence presence(Instant now) {
-        if (absence != null) {
-            return now.isBefore(absence.usableUntil()) ? Source.Presence.ABSENT : Source.Presence.LOST;
+    private Source.Presence presence(@Nullable Absence away, Instant now) {
+        if (away != null) {
+            return now.isBefore(away.usableUntil()) ? Source.Presence.ABSENT : Source.Presence.LOST;
         }
         if (announcement.leaving()) {
             return Source.Presence.LEAVING;

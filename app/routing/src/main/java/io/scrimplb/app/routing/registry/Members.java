@@ -54,6 +54,11 @@ final class Members {
         return all().filter(KnownMember::isAbsent);
     }
 
+    /** Returns the absent members, and those that have not announced since their return. */
+    Stream<KnownMember> outdated() {
+        return all().filter(KnownMember::isOutdated);
+    }
+
     Optional<KnownMember> find(Member member) {
         return Optional.ofNullable(byId.get(member.id()));
     }

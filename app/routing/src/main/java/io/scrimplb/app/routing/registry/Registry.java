@@ -209,12 +209,9 @@ public final class Registry {
                 new Definition(backend.application(), staticSource(backend.application()), backend.addresses())));
         invalidStaticBackends.forEach(
                 application -> definitions.add(new Definition(application, staticSource(application))));
-        for (KnownMember known : members.all().toList()) {
-            known.toSource(monotonicClock.instant())
-                    .ifPresent(source -> known.announcement()
-                            .applications()
-                            .forEach(application -> definitions.add(new Definition(application, source))));
-        }
+        members.all()
+                .flatMap(known -> known.definitions(monotonicClock.instant()))
+                .forEach(definitions::add);
         for (LeasedEndpoint lease : leases.values()) {
             definitions.add(
                     new Definition(lease.application(), Source.ofLease(lease.id(), lease.address(), lease.facts())));
@@ -429,7 +426,7 @@ public final class Registry {
     /** Returns the endpoints of absent members to which the caller should connect now; see {@link #checked}. */
     public List<InetSocketAddress> takeEndpointsToCheck() {
         Instant now = monotonicClock.instant();
-        if (formerAddresses.isEmpty() && (members.absent().findAny().isEmpty() || now.isBefore(nextCheck))) {
+        if (formerAddresses.isEmpty() && (members.outdated().findAny().isEmpty() || now.isBefore(nextCheck))) {
             return List.of();
         }
         nextCheck = now.plus(CHECK_INTERVAL);
@@ -719,7 +716,7 @@ public final class Registry {
     /** Returns how long the caller may wait before it calls {@link #expire()}; negative if the call is overdue. */
     public Optional<Duration> timeUntilDeadline() {
         return Stream.concat(
-                        members.absent().limit(1).map(known -> Duration.between(monotonicClock.instant(), nextCheck)),
+                        members.outdated().limit(1).map(known -> Duration.between(monotonicClock.instant(), nextCheck)),
                         maintenanceEnd().map(end -> Duration.between(clock.instant(), end)).stream())
                 .min(Comparator.naturalOrder());
     }
@@ -727,7 +724,10 @@ public final class Registry {
     private TimedInputs timedInputs() {
         Instant now = monotonicClock.instant();
         return new TimedInputs(
-                members.absent().flatMap(known -> known.toSource(now).stream()).toList(),
+                members.outdated()
+                        .flatMap(known ->
+                                Stream.concat(known.toSource(now).stream(), known.sourceOfContainers(now).stream()))
+                        .toList(),
                 members.absent().filter(known -> known.isMissing(now)).toList(),
                 maintenanceEnd());
     }

@@ -5,6 +5,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
@@ -258,6 +260,36 @@ class RegistryClusterEventsTest {
                         "The applications on its machine keep receiving requests as long as they respond"));
         cluster.joinBackends("web1", "web2");
         assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aContainerThatWasGivenUpStaysSoUntilItsBackendHasAnnouncedItAgain() {
+        Application shop = Definitions.container("shop", "shop.test/", Definitions.OPEN, 0);
+        Announcement announcement = new Announcement(2, null, List.of(shop));
+        cluster.announce("web1", Claims.UNLIMITED, announcement);
+        cluster.leave("web1");
+        cluster.registry.checked(cluster.endpoint("web1"), false);
+        assertThat(cluster.endpoints("shop")).isEmpty();
+
+        cluster.joinBackends("web1");
+        assertThat(cluster.endpoints("shop")).isEmpty();
+        cluster.leave("web1");
+        assertThat(cluster.endpoints("shop")).isEmpty();
+
+        cluster.joinBackends("web1");
+        assertThat(cluster.announce("web1", Claims.UNLIMITED, announcement)).isTrue();
+        assertThat(cluster.endpoints("shop")).hasSize(1);
+    }
+
+    @Test
+    void aContainerThatStillAnswersIsUsedAndCheckedUntilItsBackendHasAnnouncedItAgain() {
+        cluster.announce("web1", Definitions.container("shop", "shop.test/", Definitions.OPEN, 0));
+        cluster.leave("web1");
+        cluster.joinBackends("web1");
+
+        assertThat(cluster.endpoints("shop")).hasSize(1);
+        assertThat(cluster.registry.timeUntilDeadline()).isPresent();
+        assertThat(cluster.registry.takeEndpointsToCheck()).containsExactly(cluster.endpoint("web1"));
     }
 
     @Test
