@@ -19,8 +19,10 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +72,9 @@ final class DestinationCheck {
     /** The filters that the request must pass, without duplicates. */
     private final List<RequestFilter> filters = new ArrayList<>();
 
+    /** The names of the applications whose filters would apply if they had the request's server. */
+    private final Set<String> elsewhere = new HashSet<>();
+
     private int passed;
 
     private DestinationCheck(String forwarded) {
@@ -100,6 +105,7 @@ final class DestinationCheck {
             check.filters.add(
                     check.new FileQuery(route, routes, latestSnapshot, target == null ? null : target.host()));
         }
+        check.elsewhere.addAll(protection.applicationsElsewhere());
         return check;
     }
 
@@ -187,6 +193,17 @@ final class DestinationCheck {
     @Nullable
     RequestFilter next() {
         return passed < filters.size() ? filters.get(passed++) : null;
+    }
+
+    /**
+     * Returns whether the check still holds for a request that has waited. It does not if the request's application now
+     * shares a server with a protected one that seemed to be elsewhere. That happens when two applications learn the new
+     * address of their container at different times.
+     */
+    boolean holdsFor(Upstream latest, Map<String, Upstream> latestUpstreams) {
+        return elsewhere.stream()
+                .map(latestUpstreams::get)
+                .noneMatch(other -> other != null && other.sharesProgramWith(latest));
     }
 
     /** Returns this check's heap usage in bytes, counting only the part that grows with the request. */
@@ -296,6 +313,7 @@ final class DestinationCheck {
                 add(protection.of(RequestPath.of(forwarded)));
             }
             paths.forEach(path -> add(protection.of(RequestPath.of(path))));
+            elsewhere.addAll(protection.applicationsElsewhere());
             return null;
         }
 

@@ -260,9 +260,13 @@ public final class EndpointSearch {
         }
     }
 
-    /** Returns the error reply for a queued request that must stop waiting, or null if the request may keep waiting. */
+    /**
+     * Returns the error reply for a queued request that must stop waiting, or null if the request may keep waiting.
+     *
+     * @param destination the check that the request has passed, or null if it needed none
+     */
     @Nullable
-    LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
+    LocalReply reasonToStopWaiting(@Nullable Upstream latest, @Nullable DestinationCheck destination) {
         if (latest != null && attempt.hasWaitedForWithdrawal(latest)) {
             return lastFailure;
         }
@@ -270,6 +274,10 @@ public final class EndpointSearch {
             return treeRetry.reply(unavailable());
         }
         if (latest == null || !latest.takesOverFrom(upstream())) {
+            return treeRetry.reply(LocalReply.NO_ENDPOINT);
+        }
+        if (destination != null
+                && !destination.holdsFor(latest, resources.context().snapshot().upstreams())) {
             return treeRetry.reply(LocalReply.NO_ENDPOINT);
         }
         // Check for maintenance mode again, because it may have been enabled while the request was waiting.

@@ -459,7 +459,7 @@ public final class Exchange {
 
     private void recheckQueued() {
         Upstream latest = search.latestUpstream();
-        LocalReply failure = search.reasonToStopWaiting(latest);
+        LocalReply failure = search.reasonToStopWaiting(latest, facts.destination);
         if (failure != null) {
             reply(failure);
         } else if (latest != null && search.takeTurn(latest)) {

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,7 @@ final class PathProtection {
     private final RequestHead head;
     private final ConditionResults results;
     private final Map<String, Upstream> newerUpstreams;
+    private final Set<String> elsewhere = new HashSet<>();
 
     /** @param newerUpstreams the current upstreams by name if the request has waited since it was routed, or else empty */
     PathProtection(Route route, RouteTable routes, FilteredRequest request, Map<String, Upstream> newerUpstreams) {
@@ -147,7 +149,7 @@ final class PathProtection {
                     && !isOwn(other)
                     && (prefix.isEmpty() || other.filters().mayRewrite(url, path))
                     && (hasEndpoints(route) && hasEndpoints(other)
-                            ? upstreamOf(other).sharesProgramWith(upstreamOf(route))
+                            ? compareServers(other)
                             : guess.test(other, routedPart));
             Route other = routes.match(head, url, protects);
             if (other != null && protects.test(other)) {
@@ -155,6 +157,20 @@ final class PathProtection {
             }
         }
         return siblings;
+    }
+
+    /** Returns whether a route leads to the request's server, and records it if it does not. */
+    private boolean compareServers(Route other) {
+        boolean same = upstreamOf(other).sharesProgramWith(upstreamOf(route));
+        if (!same) {
+            elsewhere.add(other.upstream().name());
+        }
+        return same;
+    }
+
+    /** Returns the names of the applications whose filters were left out so far because they have other servers. */
+    Set<String> applicationsElsewhere() {
+        return elsewhere;
     }
 
     /**

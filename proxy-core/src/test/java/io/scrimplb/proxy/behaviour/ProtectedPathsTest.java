@@ -46,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -723,6 +724,43 @@ class ProtectedPathsTest {
         proxy.swap(siblings.apply(List.of(files)));
 
         assertThat(client.response().status()).isEqualTo(403);
+    }
+
+    /** Two applications of a container learn its new address at different times if one of them uses its host name. */
+    @ParameterizedTest
+    @CsvSource({
+        "old, new, new, new, /ADMIN, 503",
+        "old, new, new, new, /m/admin, 503",
+        "new, old, new, new, /ADMIN, 503",
+        "old, new, new, new, /page, 200",
+        "old, other, new, other, /ADMIN, 200"
+    })
+    void aRequestThatWaitsDoesNotFollowItsApplicationToTheServerOfAProtectedSibling(
+            String openBefore, String adminBefore, String openAfter, String adminAfter, String sent, int status)
+            throws IOException {
+        Map<String, HttpEndpoint> servers = Map.of(
+                "old", proxy.with(HttpEndpoint.named("old")),
+                "new", endpoint,
+                "other", proxy.with(HttpEndpoint.named("other")));
+        BiFunction<String, String, SpecBuilder> siblings = (open, admin) -> SpecBuilder.web()
+                .upstream(new UpstreamSpec(
+                                "app",
+                                BalancePolicy.ROUND_ROBIN,
+                                List.of(new EndpointSpec(
+                                        "web", servers.get(open).address(), 100, false)))
+                        .with(new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE))
+                        .with(when("paths=/m", new RewriteSpec(List.of("/m"), false, "/", ""))))
+                .route("*", "/", "app")
+                .upstream(application("admin", servers.get(admin), NOBODY))
+                .route("*", "/admin", "admin");
+        proxy.start(siblings.apply(openBefore, adminBefore));
+        proxy.server().members().put("web", new MemberReport(false, Set.of("app"), Set.of(), null, Map.of()));
+        RawClient client = waitingRequest(sent);
+
+        proxy.swap(siblings.apply(openAfter, adminAfter));
+        proxy.server().members().put("web", new MemberReport(false, Set.of(), Set.of(), null, Map.of()));
+
+        assertThat(client.response().status()).isEqualTo(status);
     }
 
     @Test
