@@ -7,6 +7,7 @@ import static io.scrimplb.app.it.access.DefinitionWriter.settingsOf;
 import static io.scrimplb.app.it.access.Intent.CONSTRAINT;
 import static io.scrimplb.app.it.access.Intent.FILE_DEFAULTS;
 import static io.scrimplb.app.it.access.Intent.SHARED_DEFAULTS;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.access.Intent.Defect;
@@ -412,10 +413,29 @@ final class Installation implements AutoCloseable {
         }
         undeleted.remove(document);
         if (content.isPresent()) {
-            members.call(balancer, "PUT", "config/" + document, content.get().toString());
+            put(balancer, document, content.get());
         } else if (members.send(balancer, "DELETE", "config/" + document, "").statusCode() >= 300) {
             undeleted.add(document);
         }
+    }
+
+    /** An application that has lost its protection cannot be edited. The operator follows the advice to protect it again. */
+    private void put(String balancer, String document, ObjectNode content) throws Exception {
+        List<String> lost =
+                intent.lostSettings().stream().filter(documents::containsKey).toList();
+        if (!lost.isEmpty() && !lost.contains(document)) {
+            var response = members.send(balancer, "PUT", "config/" + document, content.toString());
+            if (response.statusCode() < 300) {
+                return;
+            }
+            assertThat(response.body()).contains("has lost its protection");
+            for (String setting : lost) {
+                Lock lock = intent.setting(setting).orElseThrow();
+                save(balancer, setting, documents.get(setting));
+                intent.set(setting, lock);
+            }
+        }
+        members.call(balancer, "PUT", "config/" + document, content.toString());
     }
 
     /**
