@@ -88,7 +88,8 @@ public final class FileDefaultsTable implements Feature {
         table.open(context, "waiting for the other load balancers to say which filters apply to all applications");
         context.addReadinessCheck(() -> control.status().registry().problems().stream()
                 .filter(problem -> problem.code() == RoutingProblem.DEFAULT_FILTERS_LOST
-                        || problem.code() == RoutingProblem.DEFAULT_FILTERS_MISSING)
+                        || problem.code() == RoutingProblem.DEFAULT_FILTERS_MISSING
+                        || problem.code() == RoutingProblem.DEFAULT_FILTERS_UNREAD)
                 .map(Problem::message)
                 .toList());
     }

@@ -24,7 +24,6 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyStore;
@@ -482,19 +481,26 @@ class TraefikLabelsIT {
     }
 
     @Test
-    void anOlderConfigurationFileDoesNotWithdrawTheFiltersOfAMiddleware() throws Exception {
+    void aRestoredConfigurationFileDoesNotWithdrawTheFiltersOfAMiddleware() throws Exception {
         paste("""
-                {"middlewares": {"lan@file": [{"allow": "127.0.0.8"}]}}""");
+                {"middlewares": {"lan@file": [{"allow": "127.0.0.0/8"}]}}""");
         String[] labels = {SITE, "R.site.middlewares=lan@file"};
         run("vault", labels);
         Scrimp balancer = startBalancer(true);
-        await("https://a.test/", "HTTP/1.1 403");
-
+        await("https://a.test/", "vault got");
         Path file = directory.resolve("lb.json");
-        Files.writeString(file, Files.readString(file).replace("127.0.0.8", "127.0.0.0/8"));
-        Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
+        String archive = directory.resolve("backup.zip").toString();
+        assertThat(command("backup", archive, "-c", file.toString()).awaitExit())
+                .isZero();
         balancer.term();
         balancer.awaitExit();
+        Files.writeString(file, Files.readString(file).replace("127.0.0.0/8", "127.0.0.8"));
+        balancer = rig.scrimp("lb", "-c", file.toString()).start();
+        await("https://a.test/", "HTTP/1.1 403");
+
+        balancer.term();
+        balancer.awaitExit();
+        assertThat(command("restore", archive).awaitExit()).isZero();
         engine.destroy("vault");
         run("vault", labels);
         rig.scrimp("lb", "-c", file.toString()).start().awaitLog("load balancer ready");

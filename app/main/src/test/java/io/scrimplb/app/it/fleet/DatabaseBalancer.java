@@ -66,6 +66,10 @@ final class DatabaseBalancer {
         return HttpClientConnection.get(listen, "own.test", "/").body();
     }
 
+    int ownStatus() throws IOException {
+        return HttpClientConnection.get(listen, "own.test", "/").status();
+    }
+
     /** The keys of {@code store} for the next start. */
     ObjectNode store() {
         return store;

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.fleet.DatabaseRelay.Loses;
 import io.scrimplb.app.it.rig.Figures;
 import io.scrimplb.app.it.rig.Ports;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
@@ -87,6 +90,44 @@ class PostgresFleetIT {
         allRestartWithoutTheDatabase();
         theStandbyTakesOver();
         moveBack();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"password", "type"})
+    void aLoadBalancerThatHasNeverReadTheDatabaseDoesNotServeWithoutItsFilters(String wrongKey) throws Exception {
+        database = PostgresServer.create(rig);
+        List<Integer> ports = List.of(Ports.any(), Ports.any());
+        int endpoint = rig.closing(TestEndpoint.named("hello")).port();
+        for (int port : ports) {
+            var balancer = new DatabaseBalancer(
+                    rig, directory.resolve("lb" + port), port, ports, "127.0.0.1:" + database.port());
+            balancer.ownApplication(endpoint);
+            all.add(balancer);
+        }
+        DatabaseBalancer first = all.get(0);
+        DatabaseBalancer second = all.get(1);
+        all.forEach(balancer -> balancer.store().put("type", "postgresql"));
+        assertThat(first.storeCommand("migrate --owner scrimp_owner").awaitExit())
+                .isZero();
+        first.start().awaitLog("load balancer ready");
+        assertThat(first.send("PUT", "defaults/applications", "{\"allow\": \"192.0.2.1\"}")
+                        .statusCode())
+                .isEqualTo(200);
+        ObjectNode right = second.store().deepCopy();
+
+        second.store().put(wrongKey, wrongKey.equals("type") ? "embedded" : "wrong");
+        second.start().awaitLog("joined the cluster");
+
+        Waiting.until("it answers", () -> second.ownStatus() > 0);
+        assertThat(second.ownStatus()).isEqualTo(503);
+        Waiting.until("it says why", () -> second.problems().contains("default-filters-unread"));
+        assertThat(first.ownStatus()).isEqualTo(403);
+
+        second.process().term();
+        second.process().awaitExit();
+        second.store().setAll(right);
+        second.start().awaitLog("load balancer ready");
+        assertThat(second.ownStatus()).isEqualTo(403);
     }
 
     private void moveToTheDatabase() throws Exception {

@@ -6,11 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -23,9 +28,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A source that is missing, damaged or older withdraws no protection, and a source that is present does. */
+/** A source that is missing, damaged or restored withdraws no protection, and a source that is present does. */
 @Tag(Part.SLOW)
 class LostProtectionTest {
     private static final String ALLOW = "{\"allow\": \"192.0.2.1\"}";
@@ -88,14 +94,12 @@ class LostProtectionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"missing", "another", "older"})
+    @ValueSource(strings = {"missing", "another"})
     void aLostConfigurationFileClosesTheApplications(String loss) throws Exception {
         protectInFile();
         Files.delete(file);
         if (loss.equals("another")) {
             Files.writeString(otherFile, "filters: [{deny: 192.0.2.9}]");
-        } else if (loss.equals("older")) {
-            Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
         }
 
         assertThat(restart()).isEqualTo(503);
@@ -125,16 +129,94 @@ class LostProtectionTest {
         assertThat(restart()).isEqualTo(200);
     }
 
-    @Test
-    void aReloadRefusesAnOlderFileThatAdmitsMoreUntilItIsTouched() throws Exception {
-        protectInFile();
-        Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
+    private static void write(Path target, String text, Instant modified) throws IOException {
+        Path fresh = Files.writeString(target.resolveSibling(".fresh"), text);
+        Files.setLastModifiedTime(fresh, FileTime.from(modified));
+        Files.move(fresh, target, StandardCopyOption.ATOMIC_MOVE);
+    }
 
-        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("'touch " + file + "'");
+    private Path applicationFile() {
+        return directory.resolve("apps.d/site.yaml");
+    }
+
+    /** Returns the text of the configuration file or of the application's file, with or without an allow list. */
+    private String textOf(Path target, boolean restricted) {
+        if (target.equals(file)) {
+            return restricted ? ALLOW : "{}";
+        }
+        return "port: " + balancer.originPort() + "\ndomains: a.test\n" + (restricted ? "allow: 192.0.2.1\n" : "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aFileThatIsPutBackIsAnEditWhateverItsModificationTime(boolean configuration, boolean whileRunning)
+            throws Exception {
+        Path target = configuration ? file : applicationFile();
+        write(target, textOf(target, true), Instant.now().plus(Duration.ofDays(365)));
+        assertThat(restart()).isEqualTo(403);
+
+        for (int daysAgo : new int[] {0, 10, 20, 15, 12}) {
+            boolean restricted = status() == 200;
+            if (!whileRunning) {
+                balancer.stop();
+            }
+            write(target, textOf(target, restricted), Instant.now().minus(Duration.ofDays(daysAgo)));
+            if (whileRunning) {
+                balancer.command("reload");
+                await().until(this::status, answer -> answer == (restricted ? 403 : 200));
+            }
+            assertThat(restart()).as("%d days old", daysAgo).isEqualTo(restricted ? 403 : 200);
+        }
+    }
+
+    @Test
+    void aFileThatIsPutBackAfterAnAbsenceIsAnEdit() throws Exception {
+        balancer.command("add", "site", "--allow", "192.0.2.1");
+        Files.delete(applicationFile());
+        assertThat(restart()).isEqualTo(503);
+
+        write(applicationFile(), textOf(applicationFile(), false), Instant.EPOCH.plusSeconds(1));
+
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRestoredFileStaysClosedThroughAChangeOfItsPermissionsUntilItIsTouched(boolean configuration)
+            throws Exception {
+        Path target = configuration ? file : applicationFile();
+        Files.writeString(file, "{}");
+        restart();
+        // The load balancer has not read this state of the configuration file when the backup is made.
+        Files.writeString(target, textOf(target, false) + "\n");
+        String archive = directory.resolve("backup.zip").toString();
+        Path settings = configuration ? file : directory.resolve("lb.yaml");
+        balancer.command("backup", archive, "-c", settings.toString());
+        Files.writeString(target, textOf(target, true));
+        assertThat(restart()).isEqualTo(403);
+        balancer.stop();
+
+        balancer.command("restore", archive);
+        assertThat(restart()).isEqualTo(503);
+        Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rw-------"));
+        assertThat(restart()).isEqualTo(503);
+        assertThat(get("status")).contains("'touch " + target + "'");
+
+        Files.setLastModifiedTime(target, FileTime.from(Instant.now()));
+        assertThat(restart()).isEqualTo(200);
+    }
+
+    @Test
+    void aReloadRefusesAnotherFileThatLacksTheFilters() throws Exception {
+        protectInFile();
+        Files.delete(file);
+        Files.writeString(otherFile, "{}");
+
+        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("stop and start");
         assertThat(status()).isEqualTo(403);
         assertThat(get("status")).contains("configuration-refused");
 
-        Files.setLastModifiedTime(file, FileTime.fromMillis(System.currentTimeMillis()));
+        Files.move(otherFile, file);
         balancer.command("reload");
         assertThat(status()).isEqualTo(200);
         assertThat(get("status")).doesNotContain("configuration-refused");
@@ -286,9 +368,6 @@ class LostProtectionTest {
         assertThat(restart(variables)).isEqualTo(503);
 
         Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
-        assertThat(restart(variables)).as("with an older file").isEqualTo(503);
-
-        Files.writeString(file, "{}");
         assertThat(restart(variables)).isEqualTo(200);
     }
 
@@ -345,10 +424,13 @@ class LostProtectionTest {
         Path both = directory.resolve("apps.d/both.yaml");
         String open = "- name: other\n  port: %1$d\n  domains: b.test\n- name: site\n  port: %1$d\n  domains: a.test\n"
                 .formatted(balancer.originPort());
+        Files.writeString(both, open);
+        String archive = directory.resolve("backup.zip").toString();
+        balancer.command("backup", archive);
         Files.writeString(both, open + "  allow: 192.0.2.1\n");
         assertThat(restart()).isEqualTo(403);
         balancer.stop();
-        Files.setLastModifiedTime(Files.writeString(both, open), FileTime.fromMillis(1_000));
+        balancer.command("restore", archive);
         assertThat(restart()).isEqualTo(503);
 
         assertThat(edit("other", "{'compress': false}")).isEqualTo(409);

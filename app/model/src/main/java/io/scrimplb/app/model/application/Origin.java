@@ -12,11 +12,11 @@ import java.util.stream.Stream;
  *
  * @param id identifies the source on its machine, and survives restarts and re-created containers: the path of a file,
  *     a Compose project and service or else a container name, or the key of a shared document or lease
- * @param timeMillis the file's modification, the container's creation, or the stamp of the document or lease, in
+ * @param timeMillis the file's last change, the container's creation, or the stamp of the document or lease, in
  *     milliseconds since 1970. Flags and environment variables have the time at which the process started
  * @param protectedBy the settings outside this source that have added access filters to the definition
  * @param consulted the settings outside this source that were present, whether or not they added anything
- * @param configMillis the modification time of the configuration file that holds those settings, or 0 if there is none
+ * @param configMillis the time of the configuration file that holds those settings, or 0 if there is none
  */
 public record Origin(
         Kind kind,
@@ -58,6 +58,17 @@ public record Origin(
 
     public Origin withConfigMillis(long millis) {
         return new Origin(kind, id, timeMillis, protectedBy, consulted, millis);
+    }
+
+    /** Returns a copy that has the given time wherever it refers to the configuration file. */
+    public Origin withConfigFile(String path, long millis) {
+        return new Origin(
+                kind,
+                id,
+                id.equals(path) ? millis : timeMillis,
+                protectedBy,
+                consulted,
+                consulted.contains(OuterSetting.CONFIGURATION_FILE) ? millis : configMillis);
     }
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */

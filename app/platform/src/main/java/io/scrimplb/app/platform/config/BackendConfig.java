@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.config.application.AddedDirs;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Settings for backends.
@@ -37,6 +39,14 @@ public record BackendConfig(
         allowedUnits = List.copyOf(allowedUnits);
         applications = List.copyOf(applications);
         sections = List.copyOf(sections);
+    }
+
+    BackendConfig withOrigins(UnaryOperator<Origin> change) {
+        List<Application> changed = applications.stream()
+                .map(application -> application.withOrigin(change.apply(application.origin())))
+                .toList();
+        return new BackendConfig(
+                applicationConfigDir, allowedDirs, allowedUnits, drain, changed, configuredTunnel, sections);
     }
 
     /** Returns a feature module's settings by record type, or empty if the section is optional and absent. */

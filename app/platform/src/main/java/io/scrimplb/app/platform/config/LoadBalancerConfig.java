@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 
 /**
  * Settings for load balancers.
@@ -50,6 +52,25 @@ public record LoadBalancerConfig(
         identityProxies = List.copyOf(identityProxies);
         staticBackends = List.copyOf(staticBackends);
         sections = List.copyOf(sections);
+    }
+
+    LoadBalancerConfig withOrigins(UnaryOperator<Origin> change) {
+        return new LoadBalancerConfig(
+                pushPeriod,
+                pushJitter,
+                tls,
+                allowedListenPorts,
+                allowedDomains,
+                defaults.withOrigins(change),
+                transport,
+                trustedProxies,
+                identityProxies,
+                staticBackends.stream()
+                        .map(backend -> backend.withOrigin(change.apply(backend.origin())))
+                        .toList(),
+                limits,
+                timeouts,
+                sections);
     }
 
     /** Returns the limits that the proxy enforces. */

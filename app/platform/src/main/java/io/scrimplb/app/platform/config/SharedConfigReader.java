@@ -62,11 +62,11 @@ public final class SharedConfigReader {
 
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
-    private final Map<String, Lineage> overrideLineages;
+    private final Map<String, Lineage> lineages;
     private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
-    private Lineage defaultsLineage;
+    private final SharedConfig.Store store;
     private Optional<String> acmeEmail;
 
     /**
@@ -93,11 +93,11 @@ public final class SharedConfigReader {
         SharedConfig config = earlier.config();
         problems = new TreeMap<>(earlier.byDocument());
         members = new HashMap<>(config.members());
-        overrideLineages = new HashMap<>(config.overrideLineages());
+        lineages = new HashMap<>(config.lineages());
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
-        defaultsLineage = config.defaultsLineage();
+        store = config.store();
         acmeEmail = config.acmeEmail();
     }
 
@@ -121,20 +121,19 @@ public final class SharedConfigReader {
      */
     public void put(String kind, String name, Optional<String> text, Lineage lineage) {
         problems.remove(kind + "/" + name);
+        lineages.compute(kind + "/" + name, (same, before) -> lineage.equals(Lineage.NONE) ? null : lineage);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
                 // The earlier result's map must not be modified. It may hold thousands of applications, so copy it only
                 // once, on the first change.
                 applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
                 applications.remove(name);
-                overrideLineages.compute(name, (same, before) -> lineage.equals(Lineage.NONE) ? null : lineage);
             }
             case DocumentSchema.MEMBERS -> members.remove(name);
             case DocumentSchema.STATIC_BACKENDS ->
                 staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
-                defaultsLineage = name.equals(ALL_APPLICATIONS) ? lineage : defaultsLineage;
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
             }
             default -> {
@@ -178,8 +177,7 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(
-                        defaults, applications, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage),
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, lineages, store),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

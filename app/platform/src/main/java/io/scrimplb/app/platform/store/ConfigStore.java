@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store;
 
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import java.util.List;
 import java.util.function.Consumer;
@@ -38,6 +39,9 @@ public interface ConfigStore extends Feature {
      * other. See {@link ConfigurationRules#problems}.
      */
     void listen(Consumer<Configuration> listener);
+
+    /** Returns where the configuration that the listeners were last given comes from. Never blocks. */
+    SharedConfig.Store kind();
 
     /** Returns the store's status and problems. Never blocks. */
     StoreStatus status();

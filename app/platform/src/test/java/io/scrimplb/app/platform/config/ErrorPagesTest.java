@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -128,7 +129,7 @@ final class ErrorPagesTest {
     void aMissingPageOfTheConfigurationFileIsAProblemUntilAReloadFindsIt() throws Exception {
         Path page = directory.resolve("502.html");
         LoadedConfig loaded = backend(application(page)).load();
-        ConfigurationWatch watch = new ConfigurationWatch(loaded, Role.BACKEND);
+        ConfigurationWatch watch = new ConfigurationWatch(loaded, Role.BACKEND, Optional.empty());
 
         assertThat(Loading.settings(loaded.config().backend().applications().get(0))
                         .filters())

@@ -82,12 +82,12 @@ public final class BackendCore {
             Optional<Path> state,
             DirectoryServers.Provider directories) {
         ClusterConfig settings = loaded.config().cluster();
-        this.loaded = loaded;
         this.state = state;
         this.directories = directories;
         this.files = state.map(
                 path -> new SavedStates(new StateDirectory(path), SavedStates.BACKEND_DIRECTORY, Worker::named));
-        this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
+        this.watch = new ConfigurationWatch(loaded, Role.BACKEND, files);
+        this.loaded = watch.started();
         this.cluster = new BackendMembership(loaded, identity, context.metrics(), files);
         this.status = new BackendStatus(
                 () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
@@ -128,6 +128,7 @@ public final class BackendCore {
             if (files.isPresent()) {
                 to.addProblems(files.get()::problems);
             }
+            watch.check();
             to.addCheck(watch::check);
             to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
         }));

@@ -120,14 +120,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      *     allowed to announce these as application endpoints
      */
     ActiveConfig(
-            LoadedConfig loaded,
+            ConfigurationWatch watch,
             ListenDefaults listen,
             ControlLoop control,
             CertificateFileWatcher certificateFiles,
             LocalApplications local,
             Supplier<Set<InetSocketAddress>> ownAddresses) {
-        this.watch = new ConfigurationWatch(loaded, Role.LOAD_BALANCER);
-        this.loaded = loaded;
+        this.watch = watch;
+        this.loaded = watch.started();
         this.startedTls = loaded.config().loadBalancer().tls();
         this.listen = listen;
         this.control = control;
@@ -146,6 +146,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         context.addProblems(watch::problems);
         context.addProblems(staticBackends::problems);
         context.addProblems(() -> hasOtherBalancers() ? staticBackends.localHostWarnings() : List.of());
+        watch.check();
         context.addCheck(watch::check);
     }
 
@@ -289,8 +290,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /** Applies a new set of shared documents. Never blocks. Must not be called concurrently. */
-    void use(Configuration next) {
-        SharedConfigReader.Result read = read(next);
+    void use(Configuration next, SharedConfig.Store store) {
+        SharedConfigReader.Result parsed = read(next);
+        var read = new SharedConfigReader.Result(parsed.config().withStore(store), parsed.byDocument());
         List<Problem> problems = new ArrayList<>();
         for (Problem problem : read.problems()) {
             problems.add(PlatformProblem.SHARED_CONFIGURATION_INVALID.of(arg("error", problem)));

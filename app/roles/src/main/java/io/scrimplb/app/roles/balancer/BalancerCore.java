@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.cluster.ClusterIdentity;
 import io.scrimplb.app.platform.cluster.ClusterSetup;
 import io.scrimplb.app.platform.cluster.CredentialRenewal;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
@@ -155,6 +156,7 @@ public final class BalancerCore {
 
         // ---- The cluster
         this.files = new SavedStates(state, Worker::named);
+        var watch = new ConfigurationWatch(loaded, Role.LOAD_BALANCER, Optional.of(files));
         this.roster = new Roster(peers, files, Worker.named("roster"), clock);
         var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
         this.cluster = createMembership(loaded, credentials);
@@ -166,7 +168,8 @@ public final class BalancerCore {
         // ---- Routing
         this.registry = new Registry(
                 identity.name(),
-                ConfigMapper.of(settings, settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
+                ConfigMapper.of(
+                        watch.started().config().loadBalancer(), settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
                 clock,
                 certificates.material());
         registry.setAccepting(false);
@@ -180,7 +183,7 @@ public final class BalancerCore {
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
         proxy.addLocalEndpoints(local);
         this.config = new ActiveConfig(
-                loaded,
+                watch,
                 listen,
                 control,
                 new CertificateFileWatcher(certificates),
@@ -427,7 +430,7 @@ public final class BalancerCore {
         ConfigStore used = store == null ? new EmbeddedStore(state, config, peers, roster) : store;
         store = used;
         used.listen(documents -> {
-            config.use(documents);
+            config.use(documents, used.kind());
             conditions.overrule(config.shared().withHealthCheck());
             for (BalancerExtension extension : extensions) {
                 extension.documentsChanged(documents);

@@ -9,7 +9,9 @@ import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
@@ -77,8 +79,12 @@ final class ActiveConfigTest {
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         config = new ActiveConfig(
-                new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
-                        .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
+                new ConfigurationWatch(
+                        new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+                                .load(new LoadRequest(
+                                        Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
+                        Role.LOAD_BALANCER,
+                        Optional.empty()),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443),
                 control,
                 certificateFiles,
@@ -116,23 +122,27 @@ final class ActiveConfigTest {
                 .containsExactly(ports));
     }
 
+    private void use(Configuration documents) {
+        config.use(documents, SharedConfig.Store.EMBEDDED);
+    }
+
     @Test
     void aDocumentReplacesTheStaticBackendOfTheFileUntilItIsDeleted() {
         awaitPorts(1);
 
-        config.use(with(
+        use(with(
                 Configuration.EMPTY,
                 "static-backends/legacy",
                 "{'addresses':['10.0.0.7:2','10.0.0.8:2'],'domains':['old.test']}"));
         awaitPorts(2, 2);
 
-        config.use(Configuration.EMPTY);
+        use(Configuration.EMPTY);
         awaitPorts(1);
     }
 
     @Test
     void aReloadKeepsWhatOperatorsDecided() throws IOException {
-        config.use(with(Configuration.EMPTY, "applications/legacy", "{'max-in-flight':7}"));
+        use(with(Configuration.EMPTY, "applications/legacy", "{'max-in-flight':7}"));
         await().until(() -> legacy().queue().maxInFlight() == 7);
         assertThat(legacy().queue().maxWaiting()).isEqualTo(5);
 
@@ -176,7 +186,7 @@ final class ActiveConfigTest {
                 .asString()
                 .startsWith("applications/blog newer: unknown key");
 
-        config.use(faulty);
+        use(faulty);
 
         assertThat(config.problems())
                 .singleElement()
@@ -193,23 +203,23 @@ final class ActiveConfigTest {
     void aStaticBackendThatCannotBeReadIsClosedUntilItIsCorrected() {
         String document = "{'addresses':['10.0.0.8:1'],'domains':['old.test'],'paths':['/admin']%s}";
 
-        config.use(with(Configuration.EMPTY, "static-backends/admin", document.formatted(",'newer':1")));
+        use(with(Configuration.EMPTY, "static-backends/admin", document.formatted(",'newer':1")));
         await().untilAsserted(() -> assertThat(applied.routes())
                 .extracting(RouteSpec::upstream)
                 .containsExactly("legacy", "scrimp:closed"));
 
-        config.use(with(Configuration.EMPTY, "static-backends/admin", document.formatted("")));
+        use(with(Configuration.EMPTY, "static-backends/admin", document.formatted("")));
         await().untilAsserted(() ->
                 assertThat(applied.routes()).extracting(RouteSpec::upstream).containsExactly("legacy", "admin"));
 
-        config.use(Configuration.EMPTY);
+        use(Configuration.EMPTY);
         await().untilAsserted(() ->
                 assertThat(applied.routes()).extracting(RouteSpec::upstream).containsExactly("legacy"));
     }
 
     @Test
     void filtersAndConditionsThatNeedHttpAreRefusedForATcpApplication() {
-        config.use(with(
+        use(with(
                 Configuration.EMPTY,
                 "static-backends/db",
                 "{'addresses':'10.0.0.7:2','protocol':'tcp','listen-port':8500}"));
@@ -234,14 +244,14 @@ final class ActiveConfigTest {
 
     @Test
     void filtersUnderANameOfAnEarlierBuildCloseTheApplicationUntilTheyAreMoved() {
-        config.use(with(Configuration.EMPTY, "applications/legacy@old.test", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
+        use(with(Configuration.EMPTY, "applications/legacy@old.test", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
 
         await().untilAsserted(() -> assertThat(applied.upstreams())
                 .isNotEmpty()
                 .allMatch(upstream -> upstream.endpoints().isEmpty()));
         assertThat(config.problems().toString()).contains("move these settings to applications/legacy");
 
-        config.use(with(Configuration.EMPTY, "applications/legacy", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
+        use(with(Configuration.EMPTY, "applications/legacy", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
         awaitPorts(1);
     }
 
@@ -258,7 +268,7 @@ final class ActiveConfigTest {
         protectInTheFile();
         String addresses = document.startsWith("static") ? "'addresses':'10.0.0.7:2'," : "";
 
-        config.use(with(Configuration.EMPTY, document, "{" + addresses + "'filters':[{'headers':{}}]}"));
+        use(with(Configuration.EMPTY, document, "{" + addresses + "'filters':[{'headers':{}}]}"));
 
         await().until(() -> legacy().filters().stream().anyMatch(HeadersSpec.class::isInstance));
         assertThat(legacy().filters())
@@ -273,7 +283,7 @@ final class ActiveConfigTest {
     void aDocumentRemovesAFilterByName(String document, String kept) throws IOException {
         protectInTheFile();
 
-        config.use(with(Configuration.EMPTY, document, "{'remove-filters':['allow']}"));
+        use(with(Configuration.EMPTY, document, "{'remove-filters':['allow']}"));
 
         await().untilAsserted(() ->
                 assertThat(legacy().filters()).containsExactly(new AllowSpec(List.of(kept)), new BodyLimitFilter(9)));

@@ -293,7 +293,7 @@ public enum RoutingProblem implements ProblemCode {
     DEFAULT_FILTERS_LOST(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
-            "Access was restricted for all applications with {filters}, which is now missing, damaged or older.{advice}",
+            "Access was restricted for all applications with {filters}, which is now missing, damaged or restored to an older state.{advice}",
             "Put it back, and reload or restart if it is a file or a variable. To serve without it, run"
                     + " 'scrimp reopen defaults' on {name}. If a reload or --replace was refused, that command works only"
                     + " after you stop and start the load balancer.")),
@@ -305,6 +305,14 @@ public enum RoutingProblem implements ProblemCode {
             "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
                     + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}."
                     + " A later change to the filters in the file of {other} closes it again.")),
+    DEFAULT_FILTERS_UNREAD(error(
+            "load balancer",
+            "The load balancer {name} answers requests with 503",
+            "{other} restricts access to all applications with {filters}, and this load balancer has never read the"
+                    + " store that holds that document.",
+            "Give {name} the same setting 'store' as {other} and restart it, or let it reach the database. To serve"
+                    + " without the filters, run 'scrimp reopen defaults' on {name}. A later change to that document"
+                    + " closes it again.")),
     DEFAULT_FILTERS_DIFFER(warning(
             "load balancer",
             "The load balancers {name} and {other} admit different clients",
@@ -334,7 +342,7 @@ public enum RoutingProblem implements ProblemCode {
     TRUSTED_PROXIES_LOST(error(
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",
-            "The trusted proxies included {proxies}, but {file} is now missing or older. Every client of such a proxy"
+            "The trusted proxies included {proxies}, but {file} is now missing or restored to an older state. Every client of such a proxy"
                     + " would have its address, which the application admits.",
             "Put the file back, and restart. If there is no such proxy any more, run 'scrimp reopen defaults' on"
                     + " {machine}.")),

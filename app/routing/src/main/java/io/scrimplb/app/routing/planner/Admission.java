@@ -373,7 +373,7 @@ final class Admission {
                     Guard.Layer.DEFINITION,
                     own,
                     ProtectionText.summary(guarded.filters()),
-                    application.isContainer() && Guards.refuseByDefault(guarded.filters()),
+                    application.isContainer() && GuardRule.restrictEveryRequest(guarded.filters()),
                     definition.identity(),
                     definition.timeMillis(),
                     branch == null ? guarded.accessHashes() : List.of(),

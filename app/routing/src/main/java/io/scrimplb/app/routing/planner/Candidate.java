@@ -67,6 +67,11 @@ record Candidate(
         return !protections.isEmpty();
     }
 
+    /** Returns whether the definition has access filters apart from those of its override. */
+    boolean protectsItself() {
+        return protections.stream().anyMatch(protection -> protection.layer() == Guard.Layer.DEFINITION);
+    }
+
     Set<String> accessHashes() {
         return protections.stream().map(Guard.Protection::hash).collect(Collectors.toSet());
     }

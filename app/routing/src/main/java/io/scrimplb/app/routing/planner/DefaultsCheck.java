@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
@@ -27,10 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Compares the access filters for all applications with those that were {@linkplain FileDefaults recorded}. As with a
- * {@link Guard}, only a source that is present can withdraw its filters. They are recorded once for each load balancer,
- * because they may differ between load balancers, and because a removed application should leave no guard for them.
- * Immutable.
+ * Applies "The rule of the guards" in {@code architecture.md} to the access filters for all applications. They are
+ * {@linkplain FileDefaults recorded} once for each load balancer instead of for each route, because they may differ between
+ * load balancers, and because a removed application should leave no guard for them. Immutable.
  */
 public final class DefaultsCheck {
 
@@ -52,6 +52,7 @@ public final class DefaultsCheck {
     private final List<String> localHashes;
     private final List<String> sharedHashes;
     private final Lineage lineage;
+    private final Store store;
     private final FilterSource document;
     private final List<FilterSource> sources;
     private final List<String> trustedProxies;
@@ -80,7 +81,8 @@ public final class DefaultsCheck {
         this.filters = defaults.settings().filters();
         this.localHashes = defaults.fileAccessHashes();
         this.sharedHashes = shared.defaults().layer().accessHashes();
-        this.lineage = shared.defaultsLineage();
+        this.lineage = shared.lineage(DOCUMENT);
+        this.store = shared.store();
         this.document = new FilterSource(
                 new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()),
                 shared.defaults().layer());
@@ -90,17 +92,85 @@ public final class DefaultsCheck {
                 own.places().stream().filter(this::isLost).map(Place::asLost).toList();
     }
 
-    private boolean isLost(Place recorded) {
-        return !isInForce(recorded)
-                && sources.stream()
-                        .noneMatch(source -> withdraws(source.origin(), recorded.origin())
-                                || replaces(source, recorded)
-                                || admitsNoMore(source, recorded));
+    // ---- Recording: the entry lists the filters that were applied, and those that are lost.
+
+    /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
+    public FileDefaults entry(Instant now) {
+        // A file that was read by mistake must not be missed in turn when the right one is back.
+        Stream<Place> applied = lost.isEmpty()
+                ? presentPlaces().stream().map(this::withLatestTime)
+                : presentPlaces().stream().filter(place -> isRecorded(place.origin()));
+        List<Place> places = Stream.concat(applied, lost.stream()).toList();
+        List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
+        boolean sameHashes = hashes.equals(own.hashes());
+        Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
+        if (sameHashes && places.equals(own.places()) && proxies.equals(own.proxies())) {
+            return own;
+        }
+        long stamp = nextStamp(now);
+        return new FileDefaults(
+                own.id(),
+                own.machine(),
+                hashes,
+                sameHashes ? own.stampMillis() : stamp,
+                places,
+                proxies,
+                stamp,
+                own.reopenedMillis());
     }
 
-    private static boolean admitsNoMore(FilterSource source, Place recorded) {
-        return source.origin().id().equals(recorded.origin().id())
-                && Audience.admitNoMore(Audience.of(source.settings()), recorded.audiences());
+    private List<Place> presentPlaces() {
+        return sources.stream()
+                .map(source -> new Place(
+                        source.origin(),
+                        source.settings().accessHashes(),
+                        Audience.of(source.settings()),
+                        ProtectionText.summary(source.settings().filters()),
+                        source.equals(document) ? Optional.of(store) : Optional.empty(),
+                        false))
+                .filter(place -> !place.hashes().isEmpty())
+                .toList();
+    }
+
+    private Optional<TrustedProxies> presentProxies() {
+        return sources.stream()
+                .map(FilterSource::origin)
+                .filter(origin -> origin.kind() == Origin.Kind.FILE && !trustedProxies.isEmpty())
+                .findFirst()
+                .map(file -> new TrustedProxies(file, trustedProxies));
+    }
+
+    /** If an older file turned the recorded time back, any state in between could withdraw the filters. */
+    private Place withLatestTime(Place present) {
+        return own.places().stream()
+                .filter(recorded -> recorded.isNewerThan(present.origin()))
+                .map(Place::origin)
+                .max(Comparator.comparingLong(Origin::timeMillis))
+                .map(present::withOrigin)
+                .orElse(present);
+    }
+
+    private long nextStamp(Instant now) {
+        return all().stream().mapToLong(entry -> entry.updatedMillis() + 1).reduce(now.toEpochMilli(), Math::max);
+    }
+
+    private List<FileDefaults> all() {
+        return Stream.concat(others.stream(), Stream.of(own)).toList();
+    }
+
+    // ---- Recorded filters are lost unless they are kept, withdrawn or replaced.
+
+    private boolean isLost(Place recorded) {
+        return !isKept(recorded) && !isWithdrawn(recorded.origin()) && !isReplaced(recorded);
+    }
+
+    /** Returns whether the filters are in force, from any source, or their own source admits nobody else. */
+    private boolean isKept(Place recorded) {
+        return isInForce(recorded)
+                || sources.stream()
+                        .anyMatch(source ->
+                                source.origin().id().equals(recorded.origin().id())
+                                        && Audience.admitNoMore(Audience.of(source.settings()), recorded.audiences()));
     }
 
     private boolean isInForce(Place place) {
@@ -111,8 +181,12 @@ public final class DefaultsCheck {
         return Stream.concat(hashes.stream(), sharedHashes.stream()).collect(Collectors.toSet());
     }
 
-    /** Returns whether a source is the recorded one, in the recorded state or one that follows from it. */
-    private boolean withdraws(Origin present, Origin recorded) {
+    /** Returns whether a source is present, in the recorded state or one that follows from it. */
+    private boolean isWithdrawn(Origin recorded) {
+        return sources.stream().anyMatch(source -> followsFrom(source.origin(), recorded));
+    }
+
+    private boolean followsFrom(Origin present, Origin recorded) {
         if (!present.id().equals(recorded.id())) {
             return recorded.id().isEmpty() && present.kind() == Origin.Kind.FILE;
         }
@@ -131,10 +205,12 @@ public final class DefaultsCheck {
                 .isPresent();
     }
 
-    /**
-     * Returns whether the operator has since set a new filter that restricts every request. Changing the filters that
-     * another source has had all along replaces nothing.
-     */
+    /** Returns whether the operator has since set a new filter that restricts every request. */
+    private boolean isReplaced(Place recorded) {
+        return sources.stream().anyMatch(source -> replaces(source, recorded));
+    }
+
+    /** Changing the filters that another source has had all along replaces nothing. */
     private boolean replaces(FilterSource source, Place recorded) {
         boolean wasAlongside = isRecorded(source.origin())
                 && !source.origin().id().equals(recorded.origin().id());
@@ -143,111 +219,52 @@ public final class DefaultsCheck {
                         own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
         return !wasAlongside
                 && source.origin().timeMillis() > recorded.origin().timeMillis()
-                && Guards.refuseByDefault(added.filters());
+                && GuardRule.restrictEveryRequest(added.filters());
     }
 
     private boolean isRecorded(Origin source) {
         return own.places().stream().anyMatch(place -> place.origin().id().equals(source.id()));
     }
 
-    /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
-    public FileDefaults entry(Instant now) {
-        // A file that was read by mistake must not be missed in turn when the right one is back.
-        Stream<Place> applied = lost.isEmpty()
-                ? presentPlaces().stream().map(this::withLatestTime)
-                : presentPlaces().stream().filter(place -> isRecorded(place.origin()));
-        List<Place> places = Stream.concat(applied, lost.stream()).toList();
-        List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
-        boolean sameHashes = hashes.equals(own.hashes());
-        Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
-        if (sameHashes && places.equals(own.places()) && proxies.equals(own.proxies())) {
-            return own;
-        }
-        long stamp = nextStamp(now);
-        return new FileDefaults(
-                own.id(), own.machine(), hashes, sameHashes ? own.stampMillis() : stamp, places, proxies, stamp);
-    }
+    // ---- The filters of other load balancers
 
-    private Optional<TrustedProxies> presentProxies() {
-        return sources.stream()
-                .map(FilterSource::origin)
-                .filter(origin -> origin.kind() == Origin.Kind.FILE && !trustedProxies.isEmpty())
-                .findFirst()
-                .map(file -> new TrustedProxies(file, trustedProxies));
-    }
-
-    /** Returns the networks that are no longer trusted proxies, although the configuration file has not withdrawn them. */
-    public List<String> lostProxies() {
-        return own.proxies().stream()
-                .filter(recorded -> sources.stream().noneMatch(source -> withdraws(source.origin(), recorded.file())))
-                .flatMap(recorded -> recorded.networks().stream())
-                .filter(network -> !trustedProxies.contains(network))
-                .toList();
-    }
-
-    /** Returns the error for an application that admits one of the {@link #lostProxies}. */
-    public Problem lossOfProxies(String application) {
-        return RoutingProblem.TRUSTED_PROXIES_LOST.about(
-                application,
-                arg("proxies", Findings.listed(lostProxies())),
-                arg(
-                        "file",
-                        UntrustedText.printable(
-                                own.proxies().orElseThrow().file().id())));
-    }
-
-    /** If an older file turned the recorded time back, any state in between could withdraw the filters. */
-    private Place withLatestTime(Place present) {
-        return own.places().stream()
-                .filter(recorded -> recorded.isNewerThan(present.origin()))
-                .map(Place::origin)
-                .max(Comparator.comparingLong(Origin::timeMillis))
-                .map(present::withOrigin)
-                .orElse(present);
-    }
-
-    private List<Place> presentPlaces() {
-        return sources.stream()
-                .map(source -> new Place(
-                        source.origin(),
-                        source.settings().accessHashes(),
-                        Audience.of(source.settings()),
-                        ProtectionText.summary(source.settings().filters()),
-                        false))
-                .filter(place -> !place.hashes().isEmpty())
-                .toList();
-    }
-
-    private long nextStamp(Instant now) {
-        return all().stream().mapToLong(entry -> entry.updatedMillis() + 1).reduce(now.toEpochMilli(), Math::max);
-    }
-
-    private List<FileDefaults> all() {
-        return Stream.concat(others.stream(), Stream.of(own)).toList();
-    }
-
-    /**
-     * Returns the filters of another load balancer that this one must not serve without: those of its file, unless our
-     * file has filters too, and a revision of the document that it has lost and so cannot send.
-     */
+    /** Returns the filters of another load balancer that this one must not serve without. */
     private List<Place> missingOf(FileDefaults other) {
         return other.places().stream()
                 .filter(place -> !isInForce(place))
-                .filter(place -> place.isShared()
-                        ? place.lost()
-                                && !isSettledByDocument(place)
-                                && !other.isOverruledAfter(place.origin().timeMillis(), all(), own.id())
-                        : localHashes.isEmpty()
-                                && FileDefaults.binding(all(), own.id()).contains(other))
+                .filter(place -> place.isShared() ? willNotArrive(place, other) : bindsThisFile(other))
                 .toList();
+    }
+
+    /** If both files have filters, they merely {@linkplain #differenceFrom differ}. */
+    private boolean bindsThisFile(FileDefaults other) {
+        return localHashes.isEmpty() && FileDefaults.binding(all(), own.id()).contains(other);
+    }
+
+    /** A revision that is on its way closes nothing. It is not on its way if the peer has lost it, or cannot pass it on. */
+    private boolean willNotArrive(Place shared, FileDefaults other) {
+        if (isSettledByDocument(shared)) {
+            return false;
+        }
+        long stamp = shared.origin().timeMillis();
+        return shared.lost()
+                ? !other.isOverruledAfter(stamp, all(), own.id())
+                : isInUnreadStore(shared) && own.reopenedMillis() <= stamp;
+    }
+
+    private boolean isInUnreadStore(Place shared) {
+        return store == Store.UNREAD
+                || shared.store().filter(theirs -> theirs != store).isPresent();
     }
 
     /** A later revision is not enough, because it may have been written without knowledge of the filters. */
     private boolean isSettledByDocument(Place ofPeer) {
-        return withdraws(document.origin(), ofPeer.origin())
+        return isWithdrawn(ofPeer.origin())
                 || (lineage.stampMillis() > ofPeer.origin().timeMillis()
-                        && Guards.refuseByDefault(document.settings().filters()));
+                        && GuardRule.restrictEveryRequest(document.settings().filters()));
     }
+
+    // ---- Holding back: applications answer 503 while filters are missing, until the operator reopens them.
 
     private List<Place> missing() {
         Stream<Place> ofOthers = others.stream().flatMap(other -> missingOf(other).stream());
@@ -259,53 +276,13 @@ public final class DefaultsCheck {
         return missing().stream().flatMap(place -> place.hashes().stream()).collect(Collectors.toSet());
     }
 
-    /** Returns the error about filters that this load balancer has had itself, if any are lost. */
-    public Optional<Problem> loss() {
-        return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost));
-    }
-
-    /** Returns the reason for {@link #missingHashes}, or empty if there are none. */
-    public Optional<Problem> error() {
-        if (!lost.isEmpty()) {
-            return loss();
-        }
-        for (FileDefaults other : others) {
-            List<Place> places = missingOf(other);
-            if (!places.isEmpty()) {
-                return Optional.of(
-                        places.stream().anyMatch(Place::isShared)
-                                ? lossOf(places)
-                                : RoutingProblem.DEFAULT_FILTERS_MISSING.about(
-                                        own.machine(),
-                                        arg("other", other.machine()),
-                                        arg("filters", describe(places))));
-            }
-        }
-        return Optional.empty();
-    }
-
-    private Problem lossOf(List<Place> places) {
-        String advice = sources.stream()
-                .map(FilterSource::origin)
-                .filter(file -> lost.stream().anyMatch(place -> place.isNewerThan(file)))
-                .map(file -> ProtectionText.olderFile(file.id(), own.machine(), true))
-                .collect(Collectors.joining());
-        return RoutingProblem.DEFAULT_FILTERS_LOST.about(
-                own.machine(), arg("filters", describe(places)), arg("advice", advice));
-    }
-
-    /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
-    public Optional<Problem> differenceFrom(String machine) {
-        return others.stream()
-                .filter(other -> other.machine().equals(machine) && other.stampMillis() > 0)
-                .max(FileDefaults.OLDEST_FIRST)
-                .filter(other ->
-                        missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
-                .map(other -> RoutingProblem.DEFAULT_FILTERS_DIFFER.about(
-                        machine,
-                        arg("theirs", describe(other.places())),
-                        arg("other", own.machine()),
-                        arg("ours", describe(own.places()))));
+    /** Returns the networks that are no longer trusted proxies, although the configuration file has not withdrawn them. */
+    public List<String> lostProxies() {
+        return own.proxies().stream()
+                .filter(recorded -> !isWithdrawn(recorded.file()))
+                .flatMap(recorded -> recorded.networks().stream())
+                .filter(network -> !trustedProxies.contains(network))
+                .toList();
     }
 
     /** Returns empty if neither filters nor trusted proxies are missing. */
@@ -323,13 +300,75 @@ public final class DefaultsCheck {
         }
         long stamp = nextStamp(now);
         return Optional.of(new Reopening(
-                new FileDefaults(own.id(), own.machine(), localHashes, stamp, presentPlaces(), presentProxies(), stamp),
+                new FileDefaults(
+                        own.id(), own.machine(), localHashes, stamp, presentPlaces(), presentProxies(), stamp, stamp),
                 "Once reopened, " + String.join(" Also, ", effects)));
+    }
+
+    // ---- Messages
+
+    /** Returns the error about filters that this load balancer has had itself, if any are lost. */
+    public Optional<Problem> loss() {
+        return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost));
+    }
+
+    /** Returns the reason for {@link #missingHashes}, or empty if there are none. */
+    public Optional<Problem> error() {
+        return loss().or(() -> others.stream()
+                .filter(other -> !missingOf(other).isEmpty())
+                .findFirst()
+                .map(this::errorAbout));
+    }
+
+    private Problem errorAbout(FileDefaults other) {
+        List<Place> places = missingOf(other);
+        Optional<Place> shared = places.stream().filter(Place::isShared).findFirst();
+        if (shared.filter(Place::lost).isPresent()) {
+            return lossOf(places);
+        }
+        RoutingProblem code =
+                shared.isPresent() ? RoutingProblem.DEFAULT_FILTERS_UNREAD : RoutingProblem.DEFAULT_FILTERS_MISSING;
+        return code.about(own.machine(), arg("other", other.machine()), arg("filters", describe(places)));
+    }
+
+    private Problem lossOf(List<Place> places) {
+        String advice = sources.stream()
+                .map(FilterSource::origin)
+                .filter(file -> lost.stream().anyMatch(place -> place.isNewerThan(file)))
+                .map(file -> ProtectionText.olderFile(file.id(), own.machine(), true))
+                .collect(Collectors.joining());
+        return RoutingProblem.DEFAULT_FILTERS_LOST.about(
+                own.machine(), arg("filters", describe(places)), arg("advice", advice));
+    }
+
+    /** Returns the error for an application that admits one of the {@link #lostProxies}. */
+    public Problem lossOfProxies(String application) {
+        return RoutingProblem.TRUSTED_PROXIES_LOST.about(
+                application,
+                arg("proxies", Findings.listed(lostProxies())),
+                arg(
+                        "file",
+                        UntrustedText.printable(
+                                own.proxies().orElseThrow().file().id())));
+    }
+
+    /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
+    public Optional<Problem> differenceFrom(String machine) {
+        return others.stream()
+                .filter(other -> other.machine().equals(machine) && other.stampMillis() > 0)
+                .max(FileDefaults.OLDEST_FIRST)
+                .filter(other ->
+                        missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
+                .map(other -> RoutingProblem.DEFAULT_FILTERS_DIFFER.about(
+                        machine,
+                        arg("theirs", describe(other.places())),
+                        arg("other", own.machine()),
+                        arg("ours", describe(own.places()))));
     }
 
     private String remainder() {
         String summary = ProtectionText.summary(filters);
-        String outcome = Guards.refuseByDefault(filters)
+        String outcome = GuardRule.restrictEveryRequest(filters)
                 ? "All applications then have " + summary
                 : "Applications that have no other protection become public"
                         + (summary.isEmpty() ? "" : ", apart from " + summary);

@@ -14,6 +14,8 @@ import java.util.Optional;
  *     from the application's host and port
  */
 public record Definition(Application application, Source source, List<InetSocketAddress> addresses) {
+    /** The time of a definition in a dry run, which is later than any that has been saved. */
+    public static final long UNSAVED = Long.MAX_VALUE;
 
     public Definition(Application application, Source source) {
         this(application, source, List.of());

@@ -6,6 +6,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
 import io.scrimplb.io.UntrustedText;
 import java.util.Collection;
 import java.util.Comparator;
@@ -23,6 +24,7 @@ import java.util.Optional;
  * @param places the filters by source, including the shared configuration
  * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed
+ * @param reopenedMillis when the operator last reopened the defaults, or 0 if never
  */
 public record FileDefaults(
         String id,
@@ -31,7 +33,8 @@ public record FileDefaults(
         long stampMillis,
         List<Place> places,
         @JsonInclude(NON_ABSENT) Optional<TrustedProxies> proxies,
-        @JsonInclude(NON_DEFAULT) long updatedMillis) {
+        @JsonInclude(NON_DEFAULT) long updatedMillis,
+        @JsonInclude(NON_DEFAULT) long reopenedMillis) {
 
     /**
      * The access filters of one source.
@@ -39,19 +42,26 @@ public record FileDefaults(
      * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if an earlier build did not record it
      * @param audiences whom the filters admit; empty if that is unknown
      * @param summary the filters in the operator's words
+     * @param store where the document is kept; empty for other sources, and if an earlier build did not record it
      * @param lost whether the filters are gone, although their source has not withdrawn them
      */
-    public record Place(Origin origin, List<String> hashes, List<Audience> audiences, String summary, boolean lost) {
+    public record Place(
+            Origin origin,
+            List<String> hashes,
+            List<Audience> audiences,
+            String summary,
+            @JsonInclude(NON_ABSENT) Optional<Store> store,
+            boolean lost) {
         boolean isShared() {
             return origin.kind() == Origin.Kind.DOCUMENT;
         }
 
         Place asLost() {
-            return new Place(origin, hashes, audiences, summary, true);
+            return new Place(origin, hashes, audiences, summary, store, true);
         }
 
         Place withOrigin(Origin other) {
-            return new Place(other, hashes, audiences, summary, lost);
+            return new Place(other, hashes, audiences, summary, store, lost);
         }
 
         /** Returns whether a source is an older state of the file that had these filters. */
@@ -86,13 +96,18 @@ public record FileDefaults(
         updatedMillis = Math.max(updatedMillis, stampMillis);
         if (places.isEmpty() && !hashes.isEmpty()) {
             places = List.of(new Place(
-                    new Origin(Origin.Kind.FILE, "", stampMillis), hashes, List.of(), "access filters", false));
+                    new Origin(Origin.Kind.FILE, "", stampMillis),
+                    hashes,
+                    List.of(),
+                    "access filters",
+                    Optional.empty(),
+                    false));
         }
     }
 
     /** Returns the entry of a load balancer that has never had such filters. */
     public static FileDefaults none(String id, String machine) {
-        return new FileDefaults(id, machine, List.of(), 0, List.of(), Optional.empty(), 0);
+        return new FileDefaults(id, machine, List.of(), 0, List.of(), Optional.empty(), 0, 0);
     }
 
     /**
@@ -114,6 +129,6 @@ public record FileDefaults(
     }
 
     public FileDefaults withMachine(String name) {
-        return new FileDefaults(id, name, hashes, stampMillis, places, proxies, updatedMillis);
+        return new FileDefaults(id, name, hashes, stampMillis, places, proxies, updatedMillis, reopenedMillis);
     }
 }

@@ -66,7 +66,7 @@ public record Guard(
      * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
      * @param audiences whom the filters admit; empty if that is unknown
      * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
-     * @param configMillis the modification time of the file that holds the settings in {@code protectedBy}, or 0
+     * @param configMillis the time of the file that holds the settings in {@code protectedBy}, or 0
      */
     public record Protection(
             Layer layer,

@@ -1,14 +1,10 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
-import io.scrimplb.proxy.spec.AccessSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,7 +20,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the rules for {@link Guard guards} to a working copy of them, during one run of the planner. */
+/**
+ * A working copy of the {@linkplain Guard guards}, for one round of the planner. It records them, holds definitions back,
+ * and ends them, which are sentences 1 and 5 of "The rule of the guards" in {@code architecture.md}. {@link GuardRule}
+ * compares one definition with one guard.
+ */
 final class Guards {
 
     /** Maximum number of sources that one guard names. The newest are kept. */
@@ -115,6 +115,8 @@ final class Guards {
         return named == null ? storable(route) : route.withPort(named);
     }
 
+    // ---- Recording: a route that is served with protection gets a guard.
+
     /** Reserves room for the guards that a candidate needs, and returns false if the table is full. */
     boolean reserve(Candidate candidate) {
         if (!candidate.isProtected() || reserved.containsAll(candidate.routes())) {
@@ -132,100 +134,98 @@ final class Guards {
     }
 
     /**
-     * Lifts the protection that the operator has taken out of overrides. A later revision is not enough, because it
-     * may have been written at a load balancer that had missed the protection.
+     * Records that an application serves a route, to which {@link #obstacle} has admitted it.
+     *
+     * @param absent the applications that are absent or stopped. A stand-in leaves their guards as they are, so that
+     *     they get their routes back after a restart
      */
-    void liftForOverrides() {
-        for (Entry entry : entries.values()) {
-            entry.protections.removeIf(protection -> protection.layer() == Layer.OVERRIDE
-                    && lineage(protection).descendsFrom(protection.timeMillis())
-                    && policy.claims().operatorSettings(protection.source()).isPresent()
-                    && currentHash(protection).isEmpty());
-            entry.protections.replaceAll(this::atCurrentRevision);
-        }
-    }
-
-    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
-    private Protection atCurrentRevision(Protection protection) {
-        if (protection.layer() != Layer.OVERRIDE || currentHash(protection).isEmpty()) {
-            return protection;
-        }
-        Lineage lineage = lineage(protection);
-        boolean restored = lineage.stampMillis() > protection.timeMillis()
-                && currentHash(protection).equals(protection.hash());
-        return restored || lineage.descendsFrom(protection.timeMillis())
-                ? protection.withTime(lineage.stampMillis())
-                : protection;
-    }
-
-    private Lineage lineage(Protection override) {
-        return policy.shared().overrideLineage(override.source());
-    }
-
-    private String currentHash(Protection override) {
-        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
-    }
-
-    /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
-    void liftFor(Candidate candidate) {
-        if (protectsItself(candidate)) {
+    void recordServed(Route route, MergedApplication application, Set<String> absent) {
+        Candidate first = application.first();
+        if (!first.isProtected()
+                || first.isDormant()
+                || application.rollout().plan().keepsWaiting(first.version())) {
             return;
         }
-        for (Route route : candidate.routes()) {
-            Entry entry = entries.get(route);
-            if (entry != null && isOwnSource(entry, candidate)) {
-                entry.protections.removeIf(protection -> protection.layer() == Layer.DEFINITION);
-            }
+        Entry entry = entry(route);
+        if (isStandIn(first, entry, absent) || wasLiftedElsewhere(first, entry)) {
+            return;
+        }
+        List<Protection> protections = withServed(entry, application);
+        if (!protections.equals(entry.protections)) {
+            entry.application = first.name();
+            entry.protections = protections;
+        }
+        entry.requested = requested(route, first);
+        if (GuardRule.restrictsEveryRequest(policy, first)) {
+            entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
         }
     }
 
-    private static boolean protectsItself(Candidate candidate) {
-        return candidate.protections().stream().anyMatch(protection -> protection.layer() == Layer.DEFINITION);
+    private static boolean isStandIn(Candidate served, Entry entry, Set<String> absent) {
+        return !entry.protections.isEmpty()
+                && absent.contains(entry.application)
+                && !entry.application.equals(served.name());
     }
 
-    /** Returns whether the candidate is the present word of a source that set the guard, and may thus withdraw it. */
-    private static boolean isOwnSource(Entry entry, Candidate candidate) {
-        return !candidate.source().isAbsent()
-                && entry.protections.stream().anyMatch(recorded -> supersedes(candidate, entry, recorded));
+    /** Another load balancer has newer word from an absent machine. An override does not depend on that machine. */
+    private static boolean wasLiftedElsewhere(Candidate served, Entry entry) {
+        return !entry.stored.isEmpty()
+                && entry.stored.stream().allMatch(Guard::hasEnded)
+                && entry.application.equals(served.name())
+                && served.source().isAbsent()
+                && served.protectsItself();
+    }
+
+    /** Returns the served filters, once for each source that has set them, newest first. */
+    private static List<Protection> withServed(Entry entry, MergedApplication application) {
+        Candidate first = application.first();
+        List<Protection> all = new ArrayList<>(entry.protections);
+        all.removeIf(known -> first.protections().stream()
+                .map(current -> toRecord(current, entry))
+                .noneMatch(current ->
+                        current.layer() == known.layer() && current.hash().equals(known.hash())));
+        List<Protection> serving = application.members().stream()
+                .flatMap(member -> member.protections().stream())
+                .map(current -> toRecord(current, entry))
+                .toList();
+        if (!all.containsAll(serving)) {
+            // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
+            // load balancer may serve them, and the two would keep overwriting each other's guard.
+            all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
+            all.addAll(0, serving);
+        }
+        all.sort(ORDER);
+        Set<String> sources = new HashSet<>();
+        all.removeIf(protection -> !sources.add(protection.source()) || sources.size() > MAX_SOURCES);
+        return all;
     }
 
     /**
-     * Returns whether everything that had set a definition's protection is still there, and is not older. A source that is
-     * missing, damaged or restored withdraws nothing.
+     * Keeps an older state of a source from turning its guard's time back, which would let any state in between lift the
+     * guard. An older override changes nothing, because another load balancer may serve the newer one.
      */
-    private static boolean supersedes(Candidate candidate, Entry entry, Protection recorded) {
-        Definition definition = candidate.definition();
-        if (recorded.layer() != Layer.DEFINITION || !recorded.source().equals(definition.identity())) {
-            return false;
+    private static Protection toRecord(Protection served, Entry entry) {
+        for (Protection known : entry.protections) {
+            if (known.source().equals(served.source())) {
+                boolean stays = known.timeMillis() > served.timeMillis()
+                        && (served.layer() == Layer.OVERRIDE || served.hash().equals(known.hash()));
+                return stays ? known : served.noOlderThan(known);
+            }
         }
-        Application application = candidate.application();
-        SettingsLayer own = application.options().settings();
-        // The settings for containers only keep those private that do not protect themselves.
-        boolean closesContainer = application.isContainer() && refuseByDefault(own.filters());
-        Origin origin = application.origin();
-        boolean lacksSetting =
-                !origin.consulted().containsAll(recorded.protectedBy()) || hasOlderConfig(origin, recorded);
-        if ((!closesContainer && lacksSetting) || inheritsOlderFilters(origin, recorded)) {
-            return false;
-        }
-        if (definition.timeMillis() != recorded.timeMillis()) {
-            return definition.timeMillis() > recorded.timeMillis();
-        }
-        // Filters can also change through a variable or an included file. A container's labels cannot change, so if it
-        // has lost all its filters, or those that applied to every request, they came from something that is missing.
-        boolean hasLostFilters = application.isContainer()
-                && (own.accessHashes().isEmpty() || (recorded.closesContainer() && !closesContainer));
-        return entry.application.equals(candidate.name()) && !hasLostFilters;
+        return served;
     }
 
-    private static boolean hasOlderConfig(Origin origin, Protection recorded) {
-        return origin.configMillis() != 0 && origin.configMillis() < recorded.configMillis();
+    /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */
+    void recordSharedServer(Route route) {
+        entry(route).sharesServer = true;
     }
 
-    /** The filters of a restored configuration file do not become new when a container is re-created. */
-    private static boolean inheritsOlderFilters(Origin origin, Protection recorded) {
-        return hasOlderConfig(origin, recorded) && !origin.protectedBy().isEmpty();
+    boolean sharesServer(Route route) {
+        Entry entry = entries.get(route);
+        return entry != null && entry.sharesServer && !entry.protections.isEmpty();
     }
+
+    // ---- Holding back: a definition must satisfy each guard whose requests it would get.
 
     /**
      * What a guard asks for.
@@ -243,79 +243,18 @@ final class Guards {
 
     /** Returns the requirement of the guard that keeps a candidate from a route, if any. */
     Optional<Requirement> obstacle(Candidate candidate, Route route) {
-        for (Route guarded : guardsOf(candidate, route)) {
-            Entry entry = entry(guarded);
-            if (!entry.protections.stream().allMatch(required -> satisfies(candidate, entry, required))) {
-                return Optional.of(requirement(guarded));
-            }
-        }
-        return Optional.empty();
+        return guardsOf(candidate, route).stream()
+                .filter(guarded -> !unmet(candidate, guarded).isEmpty())
+                .findFirst()
+                .map(this::requirement);
     }
 
-    /** Returns the guards that hold a candidate back, but could take a later time for the operator's consent. */
-    List<OutdatedDefinition> outdated(Candidate candidate) {
-        List<OutdatedDefinition> found = new ArrayList<>();
-        for (Route route : candidate.routes()) {
-            for (Route guarded : guardsOf(candidate, route)) {
-                Entry entry = entry(guarded);
-                entry.protections.stream()
-                        .filter(required -> !satisfies(candidate, entry, required))
-                        .filter(required -> required.source()
-                                        .equals(candidate.definition().identity())
-                                || (required.timeMillis()
-                                                >= candidate.definition().timeMillis()
-                                        && restrictsEveryRequest(candidate)))
-                        .forEach(required -> found.add(new OutdatedDefinition(
-                                candidate.definition(), policy.claims().tls().url(route), required)));
-            }
-        }
-        return found;
+    private List<Protection> unmet(Candidate candidate, Route guarded) {
+        return rule(candidate, entry(guarded)).unmet();
     }
 
-    private boolean satisfies(Candidate candidate, Entry entry, Protection required) {
-        return candidate.protections().stream()
-                        .anyMatch(offered ->
-                                offered.hash().equals(required.hash()) || replaces(candidate, offered, entry, required))
-                || (required.layer() == Layer.DEFINITION && isOwnSource(entry, candidate));
-    }
-
-    private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
-        boolean later = offered.timeMillis() > required.timeMillis();
-        boolean sameSource = offered.source().equals(required.source());
-        // An older state that admits nobody else withdraws nothing. An old container, however, may merely have
-        // restarted.
-        boolean mayBeRestored = required.layer() == Layer.OVERRIDE
-                || !(candidate.application().isContainer() || candidate.source().isAbsent());
-        boolean admitsNoMore =
-                offered.includes(required) || Audience.admitNoMore(offered.audiences(), required.audiences());
-        if (sameSource && mayBeRestored && admitsNoMore) {
-            return true;
-        }
-        if (sameSource && required.layer() == Layer.OVERRIDE) {
-            // The guard has moved to the current revision if that descends from the protecting one.
-            return offered.timeMillis() == required.timeMillis();
-        }
-        // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
-        // password of its override, only because it has always had an allow list.
-        boolean isOutdated = required.includes(offered)
-                || inheritsOlderFilters(candidate.application().origin(), required);
-        boolean isNew = !(sameSource && isOutdated)
-                && entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
-        return later
-                && ((sameSource && supersedes(candidate, entry, required))
-                        || (isNew && restrictsEveryRequest(candidate)));
-    }
-
-    /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
-    private boolean restrictsEveryRequest(Candidate candidate) {
-        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
-        return refuseByDefault(candidate.settings().filters().stream()
-                .filter(filter -> !defaults.contains(filter))
-                .toList());
-    }
-
-    static boolean refuseByDefault(List<FilterSpec> filters) {
-        return filters.stream().anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
+    private GuardRule rule(Candidate candidate, Entry entry) {
+        return new GuardRule(policy, candidate, entry.application, List.copyOf(entry.protections));
     }
 
     /**
@@ -326,26 +265,6 @@ final class Guards {
         List<Route> guarded = affectedRoutes(route);
         guarded.addAll(laterGuards.computeIfAbsent(candidate, this::unsatisfiedLaterGuards));
         return guarded;
-    }
-
-    private List<Route> unsatisfiedLaterGuards(Candidate candidate) {
-        Set<Route> own = new HashSet<>(candidate.routes());
-        List<Route> found = new ArrayList<>();
-        for (Route route : byApplication.getOrDefault(candidate.name(), List.of())) {
-            Entry entry = entry(route);
-            if (!own.contains(route)
-                    && entry.protections.stream()
-                            .anyMatch(required -> predates(candidate.definition(), required)
-                                    && !satisfies(candidate, entry, required))) {
-                found.add(route);
-            }
-        }
-        return found;
-    }
-
-    private static boolean predates(Definition definition, Protection recorded) {
-        return definition.timeMillis() < recorded.timeMillis()
-                && (recorded.layer() == Layer.OVERRIDE || recorded.source().equals(definition.identity()));
     }
 
     /** Returns the route if it has a guard, and the guarded routes of other protocols whose traffic it would receive. */
@@ -371,137 +290,22 @@ final class Guards {
                         || first.host().equals(second.host()));
     }
 
-    /**
-     * Records that an application serves a route, to which {@link #obstacle} has admitted it.
-     *
-     * @param absent the applications that are absent or stopped. A stand-in leaves their guards as they are, so that
-     *     they get their routes back after a restart
-     */
-    void recordServed(Route route, MergedApplication application, Set<String> absent) {
-        Candidate first = application.first();
-        if (!first.isProtected()
-                || first.isDormant()
-                || application.rollout().plan().keepsWaiting(first.version())) {
-            return;
-        }
-        Entry entry = entry(route);
-        if (!entry.protections.isEmpty()
-                && absent.contains(entry.application)
-                && !entry.application.equals(first.name())) {
-            return;
-        }
-        boolean wasLifted = !entry.stored.isEmpty()
-                && entry.stored.stream().allMatch(Guard::hasEnded)
-                && entry.application.equals(first.name());
-        if (wasLifted && first.source().isAbsent() && protectsItself(first)) {
-            // Another load balancer has newer word from that source. An override does not depend on the source.
-            return;
-        }
-        List<Protection> all = new ArrayList<>(entry.protections);
-        all.removeIf(known -> first.protections().stream()
-                .map(current -> toRecord(current, entry))
-                .noneMatch(current ->
-                        current.layer() == known.layer() && current.hash().equals(known.hash())));
-        List<Protection> serving = application.members().stream()
-                .flatMap(member -> member.protections().stream())
-                .map(current -> toRecord(current, entry))
-                .toList();
-        if (!all.containsAll(serving)) {
-            // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
-            // load balancer may serve them, and the two would keep overwriting each other's guard.
-            all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
-            all.addAll(0, serving);
-        }
-        all.sort(ORDER);
-        Set<String> sources = new HashSet<>();
-        all.removeIf(protection -> !sources.add(protection.source()) || sources.size() > MAX_SOURCES);
-        if (!all.equals(entry.protections)) {
-            entry.application = first.name();
-            entry.protections = all;
-        }
-        entry.requested = requested(route, first);
-        if (restrictsEveryRequest(first)) {
-            entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
-        }
-    }
-
-    /**
-     * Keeps an older state of a source from turning its guard's time back, which would let any state in between lift the
-     * guard. An older override changes nothing, because another load balancer may serve the newer one.
-     */
-    private static Protection toRecord(Protection served, Entry entry) {
-        for (Protection known : entry.protections) {
-            if (known.source().equals(served.source())) {
-                boolean stays = known.timeMillis() > served.timeMillis()
-                        && (served.layer() == Layer.OVERRIDE || served.hash().equals(known.hash()));
-                return stays ? known : served.noOlderThan(known);
+    private List<Route> unsatisfiedLaterGuards(Candidate candidate) {
+        Set<Route> own = new HashSet<>(candidate.routes());
+        List<Route> found = new ArrayList<>();
+        for (Route route : byApplication.getOrDefault(candidate.name(), List.of())) {
+            if (!own.contains(route)
+                    && unmet(candidate, route).stream()
+                            .anyMatch(required -> predates(candidate.definition(), required))) {
+                found.add(route);
             }
         }
-        return served;
+        return found;
     }
 
-    /** Returns how to accept a candidate's file if it is older than the route's guard, or else an empty string. */
-    String adviceOnAge(Candidate candidate, Route route) {
-        Definition definition = candidate.definition();
-        Origin origin = candidate.application().origin();
-        boolean needsReload =
-                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
-        boolean isOlder = guardsOf(candidate, route).stream()
-                .map(this::entry)
-                .anyMatch(entry -> entry.protections.stream()
-                        .anyMatch(required -> required.source().equals(definition.identity())
-                                && required.timeMillis() > definition.timeMillis()
-                                && !satisfies(candidate, entry, required)));
-        return isOlder && (needsReload || origin.kind() == Origin.Kind.FILE)
-                ? ProtectionText.olderFile(origin.id(), candidate.source().machine(), needsReload)
-                : "";
-    }
-
-    /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */
-    void recordSharedServer(Route route) {
-        entry(route).sharesServer = true;
-    }
-
-    boolean sharesServer(Route route) {
-        Entry entry = entries.get(route);
-        return entry != null && entry.sharesServer && !entry.protections.isEmpty();
-    }
-
-    /**
-     * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
-     * {@code /}. If its own source has also dropped the protection, the guard ends.
-     */
-    boolean passToCovering(Route route, Candidate covering) {
-        Entry entry = entry(route);
-        boolean own = entry.application.equals(covering.name())
-                && entry.protections.stream()
-                        .allMatch(required -> covering.accessHashes().contains(required.hash())
-                                || (required.layer() == Layer.DEFINITION && isOwnSource(entry, covering)));
-        if (own && !covering.isProtected()) {
-            entry.protections.clear();
-        }
-        return own;
-    }
-
-    /** Returns whether only the definitions of one machine have guarded a route. */
-    boolean isSetOnlyBy(Route route, Source machine) {
-        return entry(route).protections.stream()
-                .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
-    }
-
-    /** Records that the absent application of a route has been removed. Its guard stays. */
-    void remove(Route route, String application) {
-        Entry entry = entry(route);
-        entry.application = application;
-        entry.removed = true;
-    }
-
-    /** Ends a route's guard. An absent definition would set it again, so that is removed too. */
-    void reopen(Route route) {
-        Entry entry = entry(route);
-        entry.protections.clear();
-        entry.removed = true;
-        entry.reopened = true;
+    private static boolean predates(Definition definition, Protection recorded) {
+        return definition.timeMillis() < recorded.timeMillis()
+                && (recorded.layer() == Layer.OVERRIDE || recorded.source().equals(definition.identity()));
     }
 
     /** Returns whether any guard could keep a definition from the route. */
@@ -519,6 +323,138 @@ final class Guards {
         });
         return routes;
     }
+
+    // ---- Ending: a guard ends when its protection is withdrawn altogether, or the operator reopens the route.
+
+    /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
+    void liftFor(Candidate candidate) {
+        if (candidate.protectsItself()) {
+            return;
+        }
+        for (Route route : candidate.routes()) {
+            Entry entry = entries.get(route);
+            if (entry != null) {
+                GuardRule rule = rule(candidate, entry);
+                entry.protections.removeIf(
+                        recorded -> recorded.layer() == Layer.DEFINITION && rule.isWithdrawn(recorded));
+            }
+        }
+    }
+
+    /**
+     * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
+     * {@code /}. If its own source has also dropped the protection, the guard ends.
+     */
+    boolean passToCovering(Route route, Candidate covering) {
+        Entry entry = entry(route);
+        GuardRule rule = rule(covering, entry);
+        boolean own = entry.application.equals(covering.name())
+                && entry.protections.stream()
+                        .allMatch(required ->
+                                covering.accessHashes().contains(required.hash()) || rule.isWithdrawn(required));
+        if (own && !covering.isProtected()) {
+            entry.protections.clear();
+        }
+        return own;
+    }
+
+    /**
+     * Follows the edits of overrides, and lifts the protection that the operator has taken out of them. This needs no
+     * definition, because an override outlasts its application.
+     */
+    void liftForOverrides() {
+        for (Entry entry : entries.values()) {
+            entry.protections.removeIf(this::isRemovedFromOverride);
+            entry.protections.replaceAll(this::atCurrentRevision);
+        }
+    }
+
+    /** A later revision is not enough, because it may have been written at a load balancer that had missed the protection. */
+    private boolean isRemovedFromOverride(Protection protection) {
+        return protection.layer() == Layer.OVERRIDE
+                && lineage(protection).descendsFrom(protection.timeMillis())
+                && policy.claims().operatorSettings(protection.source()).isPresent()
+                && currentHash(protection).isEmpty();
+    }
+
+    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
+    private Protection atCurrentRevision(Protection protection) {
+        if (protection.layer() != Layer.OVERRIDE || currentHash(protection).isEmpty()) {
+            return protection;
+        }
+        Lineage lineage = lineage(protection);
+        boolean restored = lineage.stampMillis() > protection.timeMillis()
+                && currentHash(protection).equals(protection.hash());
+        return restored || lineage.descendsFrom(protection.timeMillis())
+                ? protection.withTime(lineage.stampMillis())
+                : protection;
+    }
+
+    private Lineage lineage(Protection override) {
+        return policy.shared().overrideLineage(override.source());
+    }
+
+    private String currentHash(Protection override) {
+        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
+    }
+
+    /** Ends a route's guard. An absent definition would set it again, so that is removed too. */
+    void reopen(Route route) {
+        Entry entry = entry(route);
+        entry.protections.clear();
+        entry.removed = true;
+        entry.reopened = true;
+    }
+
+    /** Records that the absent application of a route has been removed. Its guard stays. */
+    void remove(Route route, String application) {
+        Entry entry = entry(route);
+        entry.application = application;
+        entry.removed = true;
+    }
+
+    /** Returns whether only the definitions of one machine have guarded a route. */
+    boolean isSetOnlyBy(Route route, Source machine) {
+        return entry(route).protections.stream()
+                .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
+    }
+
+    // ---- Advice for a definition that is held back
+
+    /** Returns the guards that hold a candidate back, but could take a later time for the operator's consent. */
+    List<OutdatedDefinition> outdated(Candidate candidate) {
+        List<OutdatedDefinition> found = new ArrayList<>();
+        for (Route route : candidate.routes()) {
+            for (Route guarded : guardsOf(candidate, route)) {
+                unmet(candidate, guarded).stream()
+                        .filter(required -> required.source()
+                                        .equals(candidate.definition().identity())
+                                || (required.timeMillis()
+                                                >= candidate.definition().timeMillis()
+                                        && GuardRule.restrictsEveryRequest(policy, candidate)))
+                        .forEach(required -> found.add(new OutdatedDefinition(
+                                candidate.definition(), policy.claims().tls().url(route), required)));
+            }
+        }
+        return found;
+    }
+
+    /** Returns how to accept a candidate's file if it is older than the route's guard, or else an empty string. */
+    String adviceOnAge(Candidate candidate, Route route) {
+        Definition definition = candidate.definition();
+        Origin origin = candidate.application().origin();
+        boolean needsReload =
+                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
+        boolean isOlder = guardsOf(candidate, route).stream()
+                .flatMap(guarded -> unmet(candidate, guarded).stream())
+                .anyMatch(required -> required.source().equals(definition.identity())
+                        && required.timeMillis() > definition.timeMillis());
+        return isOlder && (needsReload || origin.kind() == Origin.Kind.FILE)
+                ? ProtectionText.olderFile(origin.id(), candidate.source().machine(), needsReload)
+                : "";
+    }
+
+    // ---- Saving
 
     /** Returns the guards that differ from the stored guards, sorted by route. */
     List<Guard> changes(Instant now) {

@@ -33,7 +33,7 @@ public record OutdatedDefinition(Definition definition, String url, Guard.Protec
         SettingsLayer added = settings.withFilters(filter -> !before.contains(filter.accessHash()));
         boolean protects = settings.accessHash().equals(required.hash())
                 || (!required.filters().isEmpty() && settings.accessHashes().containsAll(required.filters()))
-                || Guards.refuseByDefault(added.filters());
+                || GuardRule.restrictEveryRequest(added.filters());
         return protects && present.hasRoutesOf(edited) ? Optional.empty() : Optional.of(advice());
     }
 

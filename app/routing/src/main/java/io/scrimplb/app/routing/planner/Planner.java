@@ -47,6 +47,16 @@ public final class Planner {
             RolloutInput versions,
             Collection<Guard> storedGuards,
             Instant now) {
+        return plan(definitions, settings, versions, storedGuards, now, MAX_ROUNDS);
+    }
+
+    static Plan plan(
+            Collection<Definition> definitions,
+            PlanSettings settings,
+            RolloutInput versions,
+            Collection<Guard> storedGuards,
+            Instant now,
+            int maxRounds) {
         SortedMap<Route, Guard> guards = new TreeMap<>(Route.ORDER);
         storedGuards.forEach(guard -> guards.put(guard.route(), guard));
         SortedMap<Route, Guard> changes = new TreeMap<>(Route.ORDER);
@@ -55,10 +65,18 @@ public final class Planner {
         for (int round = 1; ; round++) {
             Decisions decisions = decide(definitions, settings, versions, guards.values(), now);
             decisions.guardChanges().forEach(guard -> changes.put(guard.route(), guard));
-            if (decisions.guardChanges().isEmpty() || round == MAX_ROUNDS) {
+            if (decisions.guardChanges().isEmpty() || round == maxRounds) {
+                reportUnsettled(decisions);
                 return new Plan(settings, decisions, List.copyOf(changes.values()), now);
             }
             guards.putAll(changes);
+        }
+    }
+
+    /** The last round has obeyed the guards with which it began, so it opens nothing, but a peer may decide otherwise. */
+    private static void reportUnsettled(Decisions last) {
+        for (Guard guard : last.guardChanges()) {
+            last.findings().add(RegistryProblem.PROTECTION_UNSETTLED.about(guard.application()));
         }
     }
 

@@ -185,6 +185,12 @@ public enum RegistryProblem implements ProblemCode {
             notRouted(
                     "The definition is refused, because the load balancer already guards {limit} protected routes.",
                     "Run 'scrimp reopen \"*\"' to forget the closed routes that no application wants. 'scrimp status' lists the others.")),
+    PROTECTION_UNSETTLED(warning(
+            Subject.APPLICATION,
+            "The protection of {name} keeps changing",
+            "Its definitions keep replacing each other's protection, so load balancers may choose different definitions.",
+            "Give all definitions of its routes the same protection, or remove the outdated ones. This is a bug; please"
+                    + " report it with the output of 'scrimp status'.")),
     CLOSED_APPLICATION_GONE(closed(
             "it was served with {protection}",
             "Define the application again, or run 'scrimp reopen {url}' to open the route.")),

@@ -656,7 +656,7 @@ public final class Registry {
                 .withOrigin(new Origin(
                         wanted.origin().kind(),
                         origin.id(),
-                        Long.MAX_VALUE,
+                        Definition.UNSAVED,
                         List.of(),
                         origin.consulted(),
                         origin.configMillis()));

@@ -13,6 +13,7 @@ import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
 import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
@@ -150,6 +151,44 @@ class DefaultsCheckTest {
         assertThat(serves()).isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"DATABASE, UNREAD", "DATABASE, EMBEDDED", "EMBEDDED, UNREAD", "EMBEDDED, DATABASE"})
+    void aDocumentInAStoreThatWasNeverReadClosesUntilItArrivesOrIsReopened(Store theirs, Store ours) {
+        servesWithDocument(ALLOW, 2);
+        SharedConfig documents = shared.withStore(theirs);
+        shared = documents;
+        serves();
+        continueOnASecondLoadBalancer();
+        shared = SharedConfig.EMPTY.withStore(ours);
+
+        assertThat(serves()).isFalse();
+        assertThat(check().error().toString()).contains("has never read the store", "'scrimp reopen defaults' on lb2");
+        assertThat(servesWithFile("a", OTHER_ALLOW, 5))
+                .as("with other filters in its own file")
+                .isFalse();
+
+        FileDefaults closed = own;
+        own = check().reopening(NOW).orElseThrow().entry();
+        assertThat(serves()).isTrue();
+        assertThat(servesWithFile("a", OPEN, 6)).isTrue();
+
+        own = closed;
+        shared = documents;
+        assertThat(serves()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, DATABASE", "false, UNREAD", "false, EMBEDDED"})
+    void aDatabaseClosesNothingIfItWasReadBeforeOrHasNoFilters(boolean restricted, Store ours) {
+        servesWithDocument(restricted ? ALLOW : OPEN, 2);
+        shared = shared.withStore(Store.DATABASE);
+        serves();
+        continueOnASecondLoadBalancer();
+        shared = SharedConfig.EMPTY.withStore(ours);
+
+        assertThat(serves()).isTrue();
+    }
+
     @Test
     void aDocumentThatAPeerHasLostClosesOnlyALoadBalancerThatLacksItToo() {
         servesWithDocument(ALLOW, 2);
@@ -169,7 +208,7 @@ class DefaultsCheckTest {
         continueOnASecondLoadBalancer();
 
         assertThat(serves()).isFalse();
-        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1);
+        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1, 0);
         assertThat(serves()).as("although it was reopened earlier").isFalse();
         assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
         assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
@@ -239,7 +278,8 @@ class DefaultsCheckTest {
 
     @Test
     void newFiltersBindAPeerThatHasRemovedItsOwnEvenIfTheClockIsBehind() {
-        var peer = new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), Optional.empty(), 0);
+        var peer =
+                new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), Optional.empty(), 0, 0);
         table = List.of(peer);
         servesWithFile("a", ALLOW, 1);
         continueOnASecondLoadBalancer();

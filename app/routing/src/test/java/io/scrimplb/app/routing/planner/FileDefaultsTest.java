@@ -11,7 +11,7 @@ class FileDefaultsTest {
     private static final FileDefaults FIRST = entry("id1", "lb1", 1, "hash");
 
     private static FileDefaults entry(String id, String machine, long stamp, String... hashes) {
-        return new FileDefaults(id, machine, List.of(hashes), stamp, List.of(), Optional.empty(), 0);
+        return new FileDefaults(id, machine, List.of(hashes), stamp, List.of(), Optional.empty(), 0, 0);
     }
 
     @Test

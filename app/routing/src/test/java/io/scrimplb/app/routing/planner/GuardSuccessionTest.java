@@ -11,10 +11,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -108,6 +113,44 @@ class GuardSuccessionTest {
         cluster.decide("applications", "admin", OPEN);
 
         assertThat(answer()).isEqualTo("503");
+    }
+
+    /** Receives a revision of a shared application, and returns the answer at the protected URL. */
+    private String share(String settings, long stamp, Long... ancestors) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        String text = "{'domains': 'a.test', 'paths': '/admin', 'address': '192.0.2.9:80', " + settings + "}";
+        reader.put(
+                "static-backends",
+                "admin",
+                Optional.of(text.replace('\'', '"')),
+                new Lineage(stamp, Optional.of(Set.of(ancestors))));
+        SharedConfig shared = reader.result().config();
+        cluster.registry.setPolicy(TestCluster.policy(shared));
+        cluster.registry.setStaticApplications(List.of(
+                new StaticBackend(shared.staticBackends().get(0), List.of(new InetSocketAddress("192.0.2.9", 80)))));
+        return answer();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'compress': false", "'filters': [{'deny': '192.0.2.7'}]"})
+    void anEditOfASharedApplicationThatMissedItsProtectionLiftsNothing(String edit) {
+        share("'compress': true", 1);
+        assertThat(share("'allow': '192.0.2.0/24'", 2, 1L)).isEqualTo("admin protected");
+
+        assertThat(share(edit, 3, 1L)).isEqualTo("503");
+        assertThat(share(edit, 4, 3L, 1L)).isEqualTo("503");
+
+        assertThat(share("'allow': '192.0.2.0/25'", 5, 4L, 3L, 1L)).isEqualTo("admin protected");
+        assertThat(share(edit, 6, 5L, 4L, 3L, 1L)).isEqualTo("admin open");
+    }
+
+    @Test
+    void aSharedApplicationOpensAfterMoreEditsThanItsHistoryKeeps() {
+        for (long stamp = 1; stamp <= 100; stamp++) {
+            assertThat(share("'allow': '192.0.2.0/24'", stamp, stamp - 1)).isEqualTo("admin protected");
+        }
+
+        assertThat(share("'compress': false", 101, 100L)).isEqualTo("admin open");
     }
 
     @Test

@@ -325,12 +325,16 @@ public final class TestCluster {
         SharedConfig config = read.config();
         long stamp = clock.millis() + ++documentChanges;
         Map<String, Lineage> lineages = new HashMap<>();
-        Stream.concat(policyInForce.shared().overrideLineages().keySet().stream(), texts.keySet().stream())
-                .forEach(name -> {
-                    Set<Long> parents =
-                            hasParent ? Set.of(policyInForce.shared().overrideMillis(name)) : Set.of();
-                    lineages.put(name, new Lineage(stamp, Optional.of(parents)));
+        Stream.concat(
+                        policyInForce.shared().lineages().keySet().stream(),
+                        texts.keySet().stream().map(name -> kind + "/" + name))
+                .forEach(document -> {
+                    Set<Long> parents = hasParent
+                            ? Set.of(policyInForce.shared().lineage(document).stampMillis())
+                            : Set.of();
+                    lineages.put(document, new Lineage(stamp, Optional.of(parents)));
                 });
+        lineages.put("defaults/applications", Lineage.linear(stamp));
         policyInForce = policy(new SharedConfig(
                 config.defaults(),
                 config.applications(),
@@ -338,7 +342,7 @@ public final class TestCluster {
                 config.staticBackends(),
                 config.acmeEmail(),
                 lineages,
-                Lineage.linear(stamp)));
+                config.store()));
         registry.setPolicy(policyInForce);
     }
 

@@ -6,6 +6,7 @@ import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
@@ -102,6 +103,8 @@ public final class PostgresStore implements ConfigStore {
      * listeners} lock.
      */
     private volatile Mirror published = Mirror.EMPTY;
+
+    private volatile SharedConfig.Store publishedKind = SharedConfig.Store.UNREAD;
 
     private List<Problem> refusals = List.of();
     private Delivery logged = Delivery.PUSH;
@@ -206,8 +209,10 @@ public final class PostgresStore implements ConfigStore {
     }
 
     private void publish() {
+        // The kind is read first, so that it never vouches for the empty mirror from before the first read.
+        SharedConfig.Store kind = hasCopy() ? SharedConfig.Store.DATABASE : SharedConfig.Store.UNREAD;
         Mirror mirror = documents.mirror();
-        if (loaded && mirror.equals(published)) {
+        if (loaded && mirror.equals(published) && kind == publishedKind) {
             return;
         }
         List<String> all = mirror.refusals();
@@ -224,6 +229,7 @@ public final class PostgresStore implements ConfigStore {
         refusals = shown;
         synchronized (listeners) {
             published = mirror;
+            publishedKind = kind;
             loaded = true;
             listeners.forEach(listener -> listener.accept(mirror.configuration()));
         }
@@ -327,6 +333,11 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public List<Revision> history(DocumentKey key) {
         return documents.history(key);
+    }
+
+    @Override
+    public SharedConfig.Store kind() {
+        return publishedKind;
     }
 
     @Override

@@ -23,7 +23,7 @@ import java.util.Set;
  * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}
  * @param constraint the label that marks the public containers, if not all are public
  * @param formerPublicLabel the {@code NAME=VALUE} of a constraint that is no longer configured
- * @param fileMillis the modification time of the configuration file, or 0 if there is none
+ * @param fileMillis the time of the configuration file, or 0 if there is none
  */
 public record DockerConfig(
         boolean enabled,

@@ -17,6 +17,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.config.file.SourceFile;
 import io.scrimplb.app.platform.config.file.Substitution;
@@ -341,7 +342,12 @@ public final class ApplicationDirectory {
         }
     }
 
+    /** Reads a file with its modification time, for a check that serves nothing. */
     FileReading read(Path file) {
+        return read(file, new FileTimes(Optional.empty(), ""));
+    }
+
+    FileReading read(Path file, FileTimes times) {
         // The time is read first, so that old content never gets the time of a later edit.
         long modifiedMillis = FileStamp.of(file).modified().toMillis();
         ProblemList problems = new ProblemList();
@@ -351,27 +357,28 @@ public final class ApplicationDirectory {
                 new ValueOrigin.InFile(file.toString(), 0, 0),
                 "",
                 problems);
-        return read(file, text, modifiedMillis, allowedDirs(), problems);
+        long timeMillis = text.isPresent() ? times.timeOf(file, modifiedMillis) : modifiedMillis;
+        return read(file, text, timeMillis, allowedDirs(), problems);
     }
 
     /** Parses the given text as if it were the content of the file. */
-    FileReading read(Path file, String text, long modifiedMillis) {
-        return read(file, text, modifiedMillis, allowedDirs());
+    FileReading read(Path file, String text, long timeMillis) {
+        return read(file, text, timeMillis, allowedDirs());
     }
 
-    FileReading read(Path file, String text, long modifiedMillis, AllowedDirs allowed) {
+    FileReading read(Path file, String text, long timeMillis, AllowedDirs allowed) {
         ProblemList problems = new ProblemList();
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
             problems.add(new ValueOrigin.InFile(file.toString(), 0, 0), "", SourceFile.tooLarge(MAX_FILE_BYTES));
-            return read(file, Optional.empty(), modifiedMillis, allowed, problems);
+            return read(file, Optional.empty(), timeMillis, allowed, problems);
         }
-        return read(file, Optional.of(text), modifiedMillis, allowed, problems);
+        return read(file, Optional.of(text), timeMillis, allowed, problems);
     }
 
     private FileReading read(
-            Path file, Optional<String> source, long modifiedMillis, AllowedDirs allowed, ProblemList problems) {
+            Path file, Optional<String> source, long timeMillis, AllowedDirs allowed, ProblemList problems) {
         Origin origin =
-                new Origin(Origin.Kind.FILE, file.toAbsolutePath().normalize().toString(), modifiedMillis);
+                new Origin(Origin.Kind.FILE, file.toAbsolutePath().normalize().toString(), timeMillis);
         String name = file.toString();
         String defaultName = defaultName(file).orElseThrow();
         List<Values> decoded = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.application;
 
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
+import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import java.io.IOException;
@@ -41,6 +42,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     private final ApplicationDirectory directory;
     private final DirectoryScan scan;
     private final Optional<LastValidFiles> lastValid;
+    private final FileTimes times;
     private final Consumer<Reading> consumer;
     private final Optional<WatchService> events;
     private final Worker worker = Worker.named("application-directory");
@@ -52,10 +54,13 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
         this.lastValid = files.map(own -> new LastValidFiles(own, directory));
         this.directory = directory;
+        this.times = new FileTimes(
+                files, directory.path().equals(ApplicationDirectory.MOUNTED) ? "mounted-times" : "application-times");
         this.scan = new DirectoryScan(
                 directory,
                 Clock.systemUTC(),
-                lastValid.map(LastValidFiles::read).orElse(Map.of()));
+                lastValid.map(LastValidFiles::read).orElse(Map.of()),
+                times);
         this.consumer = consumer;
         this.events = watchService();
         register();
@@ -81,6 +86,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         // Close the watch service first, which wakes up the worker.
         events.ifPresent(ApplicationDirectoryWatcher::closeQuietly);
         worker.close(CLOSE_WAIT);
+        times.save();
     }
 
     /**
@@ -90,7 +96,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     private void poll() {
         try {
             while (true) {
-                saveValidTexts();
+                saveState();
                 await();
                 register();
                 scanNow();
@@ -100,8 +106,9 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         }
     }
 
-    private synchronized void saveValidTexts() {
+    private synchronized void saveState() {
         lastValid.ifPresent(files -> files.save(scan.validTexts()));
+        times.save();
     }
 
     /**

@@ -7,6 +7,7 @@ import io.scrimplb.app.platform.config.application.ApplicationDirectory.FileRead
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Listing;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
 import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.FileTimes;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -59,6 +60,7 @@ final class DirectoryScan {
 
     private final ApplicationDirectory directory;
     private final Clock clock;
+    private final FileTimes times;
     private Map<String, KnownFile> known = new TreeMap<>();
     private Map<String, LastValidFiles.Content> beforeRestart;
     private @Nullable Cached cached;
@@ -73,7 +75,12 @@ final class DirectoryScan {
      *
      * @param beforeRestart the last valid text of each file, keyed by path, as saved by the previous process
      */
-    DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, LastValidFiles.Content> beforeRestart) {
+    DirectoryScan(
+            ApplicationDirectory directory,
+            Clock clock,
+            Map<String, LastValidFiles.Content> beforeRestart,
+            FileTimes times) {
+        this.times = times;
         this.beforeRestart = beforeRestart;
         this.directory = directory;
         this.clock = clock;
@@ -253,7 +260,7 @@ final class DirectoryScan {
         // Always reread an invalid file. The operator may have fixed the error by changing a different, referenced
         // file.
         boolean good = before.isPresent() && before.get().latest().problems().isEmpty();
-        FileReading latest = same && good && !maybeChanged ? before.get().latest() : directory.read(file);
+        FileReading latest = same && good && !maybeChanged ? before.get().latest() : directory.read(file, times);
         if (!latest.named().equals(named)) {
             stamps = stamps(file, latest.named());
         }

@@ -12,7 +12,7 @@ import java.util.Map;
  * thread-safe.
  */
 final class LastValidFiles {
-    /** A valid text, and the modification time that its file had. */
+    /** A valid text, and the {@linkplain io.scrimplb.app.platform.config.file.FileTimes time} that its file had. */
     record Content(String text, long modifiedMillis) {}
 
     private record Document(Map<String, Content> contents) {}

@@ -6,9 +6,11 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +27,7 @@ public final class ConfigurationWatch {
     private static final int MAX_ERRORS = 3;
 
     private final LoadedConfig started;
+    private final FileTimes times;
     private final Role role;
     private final Optional<Path> file;
     private final Problems problems = new Problems();
@@ -42,15 +45,22 @@ public final class ConfigurationWatch {
      * Creates the watch.
      *
      * @param started the configuration with which the process started
+     * @param files where the process keeps the {@linkplain FileTimes time of the file}
      */
-    public ConfigurationWatch(LoadedConfig started, Role role) {
-        this.started = started;
+    public ConfigurationWatch(LoadedConfig started, Role role, Optional<SavedStates> files) {
+        this.times = new FileTimes(files, "configuration-times");
+        this.started = started.map(config -> config.datedBy(times));
         this.role = role;
         // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
         this.file = started.file().filter(Files::isRegularFile);
         markRead();
         this.skipped = started.skipped();
         publish();
+    }
+
+    /** Returns the configuration with which the process started. Unlike the original, it has the right time of its file. */
+    public LoadedConfig started() {
+        return started;
     }
 
     private void markRead() {
@@ -76,6 +86,7 @@ public final class ConfigurationWatch {
                     role,
                     fresh -> objection = check.apply(fresh),
                     apply.andThen(fresh -> skipped = fresh.skipped()));
+            times.save();
             refused = !result.applied();
             errors = refused && objection.isEmpty() ? result.errors() : List.of();
             needRestart = refused ? needRestart : result.needRestart();
@@ -93,6 +104,7 @@ public final class ConfigurationWatch {
      * <p>To avoid reading a half-written file, validation is delayed until the file is unchanged between two calls.
      */
     public void check() {
+        times.save();
         if (file.isEmpty() || !loading.tryLock()) {
             return;
         }

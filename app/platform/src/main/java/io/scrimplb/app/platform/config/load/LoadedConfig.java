@@ -87,13 +87,9 @@ public record LoadedConfig(
         }
     }
 
-    /** Returns the modification time that the file had when it was read, in milliseconds since 1970, or 0 without a file. */
+    /** Returns the time that the file had when it was read, in milliseconds since 1970, or 0 without a file. */
     public long fileMillis() {
-        return config.loadBalancer().defaults().localSources().stream()
-                .filter(local -> local.origin().kind() == Origin.Kind.FILE)
-                .mapToLong(local -> local.origin().timeMillis())
-                .findFirst()
-                .orElse(0);
+        return config.loadBalancer().defaults().file().map(Origin::timeMillis).orElse(0L);
     }
 
     /** Returns whether a top-level key is set by the file, the environment or a flag. */

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +90,23 @@ public final class ApplicationDefaults {
         this.complete = above.complete();
         this.overrides = Map.copyOf(overrides);
         this.settings = SettingsSchema.toSettings(common);
+    }
+
+    /** Returns the local defaults with other origins, and without the operator's overrides. */
+    public ApplicationDefaults withOrigins(UnaryOperator<Origin> change) {
+        return new ApplicationDefaults(
+                fromFile,
+                localSources.stream()
+                        .map(source -> new FilterSource(change.apply(source.origin()), source.settings()))
+                        .toList());
+    }
+
+    /** Returns the path and the time of the configuration file, if there is one. */
+    public Optional<Origin> file() {
+        return localSources.stream()
+                .map(FilterSource::origin)
+                .filter(origin -> origin.kind() == Origin.Kind.FILE)
+                .findFirst();
     }
 
     /** Returns a copy that takes the operator's overrides from the given shared configuration. */

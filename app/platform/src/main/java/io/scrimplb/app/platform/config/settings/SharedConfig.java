@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
  * @param staticBackends the endpoints of the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
- * @param overrideLineages see {@link #overrideLineage}
- * @param defaultsLineage the lineage of the document that holds {@code defaults}, even if it is deleted
+ * @param lineages see {@link #lineage}
+ * @param store where the documents come from
  */
 public record SharedConfig(
         SettingsDocument defaults,
@@ -31,16 +31,28 @@ public record SharedConfig(
         Map<String, AdminState> members,
         List<Application> staticBackends,
         Optional<String> acmeEmail,
-        Map<String, Lineage> overrideLineages,
-        Lineage defaultsLineage) {
+        Map<String, Lineage> lineages,
+        Store store) {
     public static final SharedConfig EMPTY = new SharedConfig(
-            SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Lineage.NONE);
+            SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Store.EMBEDDED);
 
     public SharedConfig {
         applications = Map.copyOf(applications);
         members = Map.copyOf(members);
-        overrideLineages = Map.copyOf(overrideLineages);
+        lineages = Map.copyOf(lineages);
         staticBackends = List.copyOf(staticBackends);
+    }
+
+    /** The kinds of stores. They exchange no documents with each other. */
+    public enum Store {
+        EMBEDDED,
+        DATABASE,
+        /** A database is configured, but this load balancer has never read it. */
+        UNREAD
+    }
+
+    public SharedConfig withStore(Store other) {
+        return new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, lineages, other);
     }
 
     /**
@@ -82,7 +94,16 @@ public record SharedConfig(
 
     /** Returns the lineage of an application's override, even a deleted one, or {@link Lineage#NONE}. */
     public Lineage overrideLineage(String application) {
-        return overrideLineages.getOrDefault(application, Lineage.NONE);
+        return lineage("applications/" + application);
+    }
+
+    /**
+     * Returns the lineage of a document, even a deleted one, or {@link Lineage#NONE}.
+     *
+     * @param document its kind and name, such as {@code defaults/applications}
+     */
+    public Lineage lineage(String document) {
+        return lineages.getOrDefault(document, Lineage.NONE);
     }
 
     /**
@@ -100,7 +121,7 @@ public record SharedConfig(
                         new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
             }
         });
-        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideLineages, defaultsLineage);
+        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, lineages, store);
     }
 
     /**

@@ -233,12 +233,13 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
 
     /**
      * Returns whether to exclude a file from backups. Excluded are lock files, sockets, socket metadata, partly written
-     * files, and leftovers from an earlier restore.
+     * files, leftovers from an earlier restore, and the {@linkplain SavedStates#NOT_BACKED_UP records of this disk}.
      */
     private static boolean isOfRunningProcess(String name) {
         return name.startsWith(KEPT)
                 || name.matches("handover|admin-[^/]+/(?!token$).*|(.*/)?" + StateDirectory.LOCK_FILE)
-                || name.endsWith(StateDirectory.FRESH);
+                || name.endsWith(StateDirectory.FRESH)
+                || name.endsWith(SavedStates.NOT_BACKED_UP);
     }
 
     private static ByteBuffer readWithin(InputStream in, List<Item> earlier, Path place) throws IOException {

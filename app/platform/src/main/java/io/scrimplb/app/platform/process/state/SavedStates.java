@@ -28,6 +28,9 @@ public final class SavedStates implements AutoCloseable {
      */
     public static final String BACKEND_DIRECTORY = "backend";
 
+    /** The ending of the files that describe only this disk's past, and that a backup therefore leaves out. */
+    public static final String NOT_BACKED_UP = ".this-disk";
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(SavedStates.class);
 

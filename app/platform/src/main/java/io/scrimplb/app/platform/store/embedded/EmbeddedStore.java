@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store.embedded;
 
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.ReplicatedTable;
@@ -200,6 +201,11 @@ public final class EmbeddedStore implements ConfigStore {
     @Override
     public List<Revision> history(DocumentKey key) {
         return files.revisions(key);
+    }
+
+    @Override
+    public SharedConfig.Store kind() {
+        return SharedConfig.Store.EMBEDDED;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,9 +39,11 @@ class DirectoryScanTest {
     private final TestClock clock = new TestClock(Instant.now());
     private DirectoryScan scan;
 
+    private final FileTimes times = new FileTimes(Optional.empty(), "");
+
     @BeforeEach
     void scanned() {
-        scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, Map.of(), times);
     }
 
     @Test
@@ -181,7 +185,7 @@ class DirectoryScanTest {
     @Test
     void keepsTheApplicationsOfADirectoryThatCannotBeListed() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of(), times);
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         scan.scan();
         Files.delete(apps.resolve("a.scrimp.json"));
@@ -310,7 +314,7 @@ class DirectoryScanTest {
 
     private Path appsWithOneFile() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of(), times);
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         return apps;
     }
@@ -343,7 +347,8 @@ class DirectoryScanTest {
         scan.scan();
         Files.writeString(file, BAD);
 
-        scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, scan.validTexts());
+        scan = new DirectoryScan(
+                new ApplicationDirectory(directory, List.of(), List.of()), clock, scan.validTexts(), times);
 
         assertThat(scan.scan().applications().get(0).origin())
                 .isEqualTo(new Origin(Origin.Kind.FILE, file.toString(), 5_000));
