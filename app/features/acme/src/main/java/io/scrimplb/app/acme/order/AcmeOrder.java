@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.io.IOException;
@@ -116,8 +117,15 @@ final class AcmeOrder {
     /**
      * Tests whether HTTP requests for the host reach this cluster, by serving a made-up challenge and fetching it
      * through the host name. Does not contact the CA.
+     *
+     * <p>The domain of a limited backend is not tested, because its DNS records could lead our request to any machine,
+     * such as a cloud's metadata service. Checking the addresses first would not help, as the next lookup may differ.
      */
     private PreflightCheck.Result probe() throws InterruptedException {
+        if (context.rights(host).filter(Claims::unlimited).isEmpty()) {
+            return new PreflightCheck.Result(
+                    PreflightCheck.Outcome.UNKNOWN, "the domain of a limited backend is not tested");
+        }
         String token = UUID.randomUUID().toString();
         var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
         try {

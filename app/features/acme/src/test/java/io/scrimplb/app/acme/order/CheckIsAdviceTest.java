@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.PreflightCheck.Outcome;
 import io.scrimplb.app.acme.order.SimulatedOrders.Finding;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,6 +97,32 @@ class CheckIsAdviceTest {
         assertThat(balancer.status(HOST)).contains("points into a LAN", "use a wildcard certificate");
         assertThat(balancer.status("nas.example.com")).contains("use a wildcard certificate");
         assertThat(balancer.status(OTHER_HOST)).doesNotContain("wildcard");
+    }
+
+    /** A public address counts too, because the next lookup of the name may give another one. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"169.254.169.254", "10.0.0.5", "127.0.0.1", "fd00:ec2::254", "64:ff9b::a00:5", FOREIGN, OWN})
+    void theDomainOfALimitedBackendIsOrderedAndRenewedWithoutOurRequest(String address) {
+        authority.validates = (host, type) -> true;
+        balancer.rights = new Claims(List.of(HOST), List.of());
+        balancer.serve(HOST, new Finding(Outcome.OTHER, "status 404", List.of(address)));
+
+        balancer.runDueOrders();
+        assertThat(balancer.fetched).isEmpty();
+        assertThat(balancer.certificate(HOST)).isPresent();
+
+        balancer.skip(Duration.ofDays(64));
+        balancer.runDueOrders();
+        assertThat(balancer.fetched).isEmpty();
+        assertThat(balancer.certificate(HOST).orElseThrow().notBefore()).isEqualTo(balancer.now());
+    }
+
+    @Test
+    void theOperatorsOwnDomainIsCheckedAtAPrivateAddressToo() {
+        balancer.serve(HOST, new Finding(Outcome.OURS, "", List.of("10.0.0.5")));
+        balancer.runDueOrders();
+        assertThat(balancer.fetched).contains(HOST);
     }
 
     @Test

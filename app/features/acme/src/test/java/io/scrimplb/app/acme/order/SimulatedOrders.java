@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -54,6 +55,12 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
     Optional<DnsSolver> dns = Optional.empty();
     Set<InetAddress> ownAddresses = Set.of(ip(OWN), ip("2001:db8::1"));
     Path directory;
+
+    /** The rights of the source of all hosts. */
+    Claims rights = Claims.UNLIMITED;
+
+    /** The hosts to which the check has sent a request. */
+    final List<String> fetched = new ArrayList<>();
 
     private final Map<String, Finding> findings = new HashMap<>();
     private final Queue<ManualWorker> started = new ArrayDeque<>();
@@ -125,7 +132,7 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
 
     void runDueOrders() {
         Map<String, Claims> hosts = new HashMap<>();
-        findings.keySet().forEach(host -> hosts.put(host, Claims.UNLIMITED));
+        findings.keySet().forEach(host -> hosts.put(host, rights));
         publisher.setHosts(hosts);
         publisher.refreshIfStale();
         orders.tick();
@@ -171,6 +178,7 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
 
     @Override
     public PreflightCheck.Result fetch(SharedChallenge.Http challenge, int port) {
+        fetched.add(challenge.host());
         Finding finding = findings.get(challenge.host());
         return new PreflightCheck.Result(finding.outcome(), finding.detail());
     }
