@@ -156,6 +156,45 @@ class LauncherTest {
         assertThat(shell("sh entry status")).as("with the native executable").isEqualTo("my file\n");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "touch lib/scrimplb/guards",
+                "touch lib/scrimplb-backend/credentials",
+                "mkdir other; touch other/guards; echo SCRIMP_STATE_DIR=$PWD/other >etc/environment.lb"
+            })
+    void anUpgradeDoesNotReplaceALostConfigurationFileButSaysHow(String earlierRun) throws Exception {
+        String install = prepareAfterInstall();
+
+        String output = shell(earlierRun.replace("lib/", "var/") + "; " + install);
+
+        assertThat(prefix.resolve("etc/scrimp.json")).doesNotExist();
+        shell(output.substring(output.indexOf("sudo ") + "sudo ".length()));
+        assertThat(prefix.resolve("etc/scrimp.json")).hasContent("{}");
+        assertThat(shell(install)).isEmpty();
+    }
+
+    @Test
+    void aMachineWithoutStateGetsTheDefaultConfigurationFile() throws Exception {
+        assertThat(shell(prepareAfterInstall())).isEmpty();
+        assertThat(prefix.resolve("etc/scrimp.json")).hasContent("{}");
+    }
+
+    /** Returns the command that the package runs, on a machine with empty state directories and no configuration. */
+    private String prepareAfterInstall() throws Exception {
+        String root = prefix.toRealPath() + "/";
+        for (String script : List.of("after-install", "functions")) {
+            write(
+                    "libexec/scrimplb/" + script,
+                    Files.readString(Path.of("dist", "systemd", script))
+                            .replace("/var/lib/", root + "var/")
+                            .replace("/etc/scrimplb", root + "etc"));
+        }
+        write("share/scrimplb/scrimp.json", "{}");
+        shell("rm etc/scrimp.json; mkdir -p var/scrimplb var/scrimplb-backend");
+        return root + "libexec/scrimplb/after-install configuration " + root + "share/scrimplb/scrimp.json";
+    }
+
     private void write(String name, String text) throws IOException {
         Path file = prefix.resolve(name);
         Files.createDirectories(file.getParent());
