@@ -1,23 +1,31 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.platform.api.OverrideCleaner;
 import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.wire.WireLimits;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Answers inquiries from members about how this load balancer routes an application. {@code scrimp add}, {@code
@@ -37,11 +45,17 @@ public final class PlacementAnswers implements MembershipEvents {
     private final ControlLoop control;
     private final GuardTable guards;
     private final FileDefaultsTable defaults;
+    private final Supplier<OverrideCleaner> overrides;
     private final BiConsumer<String, Placement> answers;
 
     /** @param answers sends an answer to the member with the given ID; must not block */
     public PlacementAnswers(
-            ControlLoop control, GuardTable guards, FileDefaultsTable defaults, BiConsumer<String, Placement> answers) {
+            ControlLoop control,
+            GuardTable guards,
+            FileDefaultsTable defaults,
+            Supplier<OverrideCleaner> overrides,
+            BiConsumer<String, Placement> answers) {
+        this.overrides = overrides;
         this.guards = guards;
         this.defaults = defaults;
         this.control = control;
@@ -90,6 +104,10 @@ public final class PlacementAnswers implements MembershipEvents {
         }
         CompletableFuture<Placement> stored =
                 reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
+        if (inquiry.question() == Inquiry.Question.REMOVING && clearsOverridesFor(member, registry)) {
+            stored = stored.thenCompose(
+                    answer -> Worker.callOnce("clear-override", () -> clearOverride(member, inquiry, answer)));
+        }
         var unused = stored.whenComplete((answer, failure) -> {
             waiting.remove(member.id());
             answers.accept(
@@ -98,6 +116,29 @@ public final class PlacementAnswers implements MembershipEvents {
                             ? answer
                             : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), List.of(FAILED)));
         });
+    }
+
+    /** Every load balancer is asked, but only one edits the document: the asker itself, or else the one with the lowest ID. */
+    private static boolean clearsOverridesFor(Member asker, Registry registry) {
+        return registry.status().members().stream()
+                .filter(member ->
+                        member.isJoinedLoadBalancer() && member.condition() != MemberStatus.Condition.SUSPECTED)
+                .min(Comparator.comparing((MemberStatus member) -> !member.id().equals(asker.id()))
+                        .thenComparing(MemberStatus::id))
+                .filter(MemberStatus::self)
+                .isPresent();
+    }
+
+    private Placement clearOverride(Member asker, Inquiry inquiry, Placement answer) {
+        Optional<String> note =
+                overrides.get().clearAfterRemoval(inquiry.subject(), UntrustedText.identifier(asker.name(), 64));
+        if (note.isEmpty()) {
+            return answer;
+        }
+        List<String> notes = Stream.concat(note.stream(), answer.notes().stream())
+                .limit(WireLimits.REPORT_LINES)
+                .toList();
+        return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
     }
 
     private Optional<CompletableFuture<Placement>> reopenDefaults(Registry registry, Member member, Inquiry inquiry) {

@@ -67,6 +67,9 @@ class ApplicationCommandsTest {
     private static final String HTTPS_NOTE =
             "to serve local names over HTTPS as well, run 'scrimp certs ca' on a load balancer";
 
+    private static final String DOCUMENT = "{\"address\": \"127.0.0.1:1\", \"domains\": \"b.test\"}";
+    private static final String LEFTOVERS =
+            "{\"remove-filters\": [\"auth\"], \"maintenance\": {}, \"allow\": [\"192.0.2.0/24\"]}";
     private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
     @TempDir
@@ -760,6 +763,64 @@ class ApplicationCommandsTest {
         assertThat(directory.resolve("state/cluster/allowed-dirs")).doesNotExist();
 
         assertThat(pages).hasContent(text);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "document", "document without an owner", "backend"})
+    void aNewApplicationInheritsOnlyTheProtectionOfARemovedOne(String source) throws Exception {
+        AdminClient admin = withAdminToken();
+        String definition = "{\"port\": " + wiki + ", \"domains\": \"b.test\"}";
+        Path backendApps = Files.createDirectory(directory.resolve("backend.d"));
+        String[] process = {"-c", file.toString()};
+        switch (source) {
+            case "file" -> Files.writeString(apps.resolve("wiki.yaml"), definition);
+            case "backend" -> {
+                Files.writeString(backendApps.resolve("wiki.yaml"), definition);
+                Backend backend = backend("application-config-dir: " + backendApps);
+                String address =
+                        "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort();
+                process = new String[] {"-c", directory + "/backend.yaml", "--admin-address", address};
+            }
+            default -> send(admin, "PUT", "static-backends/wiki", DOCUMENT);
+        }
+        await().until(() -> balancer.status().registry().definitions().containsKey("wiki"));
+        send(admin, "PUT", "applications/wiki", LEFTOVERS);
+
+        if (source.equals("document without an owner")) {
+            send(admin, "DELETE", "static-backends/wiki", "");
+        } else {
+            assertThat(run(process, "remove", "wiki")).startsWith("0 ").contains("maintenance");
+        }
+
+        assertThat(send(admin, "GET", "applications/wiki", ""))
+                .contains("192.0.2.0/24")
+                .doesNotContain("remove-filters", "maintenance");
+    }
+
+    @Test
+    void theOverrideStaysUntilTheLastDefinitionIsRemoved() throws Exception {
+        AdminClient admin = withAdminToken();
+        Backend other = backend("applications: [{name: wiki, port: " + wiki + ", domains: b.test}]");
+        await().until(() -> balancer.status().registry().definitions().containsKey("wiki"));
+        assertThat(scrimp("add", "wiki=" + site + ",b.test")).startsWith("0 ");
+        send(admin, "PUT", "applications/wiki", LEFTOVERS);
+
+        assertThat(scrimp("remove", "wiki")).startsWith("0 ");
+        send(admin, "PUT", "static-backends/wiki", DOCUMENT);
+        send(admin, "DELETE", "static-backends/wiki", "");
+        other.close();
+        await().until(() -> balancer.status().registry().members().stream()
+                .allMatch(member -> member.self() || member.condition() == MemberStatus.Condition.AWAY));
+        assertThat(send(admin, "GET", "applications/wiki", "")).contains("remove-filters", "maintenance");
+
+        assertThat(scrimp("remove", "wiki")).startsWith("0 ");
+        assertThat(send(admin, "GET", "applications/wiki", "")).doesNotContain("remove-filters", "maintenance");
+    }
+
+    private static String send(AdminClient admin, String method, String document, String body) throws IOException {
+        AdminClient.Reply reply = admin.send(method, "/api/v1/config/" + document, body, PATIENCE);
+        assertThat(reply.ok()).as(reply.text()).isTrue();
+        return reply.json().toString();
     }
 
     @Test

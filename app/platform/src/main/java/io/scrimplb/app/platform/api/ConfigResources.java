@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -71,11 +72,13 @@ public final class ConfigResources {
     private final ConfigStore store;
     private final Roster roster;
     private final ConfigChanges changes;
+    private final OverrideCleaner overrides;
 
     public ConfigResources(ConfigStore store, ConfigurationRules rules, Roster roster) {
         this.store = store;
         this.roster = roster;
         this.changes = new ConfigChanges(store, rules);
+        this.overrides = new OverrideCleaner(store, rules);
     }
 
     public List<Resource> resources() {
@@ -220,7 +223,12 @@ public final class ConfigResources {
         if (store.current().content(key).isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
-        return changes.save(request, key, Optional.empty(), changes.expected(request, key));
+        Reply reply = changes.save(request, key, Optional.empty(), changes.expected(request, key));
+        if (key.kind().equals(DocumentSchema.STATIC_BACKENDS) && !request.isDryRun()) {
+            var unused =
+                    overrides.clearAfterRemoval(key.name(), request.caller().name());
+        }
+        return reply;
     }
 
     /** Applies a JSON merge patch (RFC 7396), creating the document if it does not exist. */

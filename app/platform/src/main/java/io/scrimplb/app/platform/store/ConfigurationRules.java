@@ -37,6 +37,11 @@ public interface ConfigurationRules {
         return true;
     }
 
+    /** Returns whether any source defines an application once the current configuration is in effect. May block. */
+    default boolean isDefined(String application) {
+        return true;
+    }
+
     /** Returns why an operator's edit must not be saved now although it may be valid, or empty. */
     default Optional<String> refusal(DocumentKey key, String content) {
         return Optional.empty();

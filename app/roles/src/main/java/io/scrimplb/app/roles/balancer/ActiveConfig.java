@@ -479,6 +479,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return TimeLimit.awaitOrElse(control.change(registry -> false).thenApply(status -> true), RELOAD_LIMIT, false);
     }
 
+    @Override
+    public boolean isDefined(String application) {
+        return !awaitInForce()
+                || control.status().registry().applications().stream()
+                        .anyMatch(status -> status.name().equals(application));
+    }
+
     private SharedConfigReader.Result read(Configuration all) {
         Documents known = documents;
         return read(known.read(), known.source(), all);

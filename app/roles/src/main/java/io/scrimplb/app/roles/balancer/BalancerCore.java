@@ -7,6 +7,7 @@ import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.api.ConfigResources;
 import io.scrimplb.app.platform.api.CredentialResources;
 import io.scrimplb.app.platform.api.LogLevel;
+import io.scrimplb.app.platform.api.OverrideCleaner;
 import io.scrimplb.app.platform.api.ProcessResources;
 import io.scrimplb.app.platform.api.ReloadResource;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
@@ -298,6 +299,7 @@ public final class BalancerCore {
                 control,
                 guards,
                 defaults,
+                () -> new OverrideCleaner(store(), config),
                 (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,

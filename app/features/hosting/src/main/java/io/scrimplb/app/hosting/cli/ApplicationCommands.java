@@ -306,7 +306,9 @@ public final class ApplicationCommands {
                 "Example:  scrimp remove wiki",
                 "",
                 "Requests in flight finish. New ones go to the application at /, if there is one.",
-                "The routes of a protected application answer 503 instead, until 'scrimp reopen'.");
+                "The routes of a protected application answer 503 instead, until 'scrimp reopen'.",
+                "Removing the last definition of a name also ends its maintenance page and its",
+                "remove-filters. Its other shared settings, such as a password, stay.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
         return CommandSpecs.setAction(spec, () -> {

@@ -95,7 +95,7 @@ paths:
         "422": {$ref: "#/components/responses/Invalid"}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Delete a document
+      summary: Delete a document. Deleting an application's last definition also clears maintenance and remove-filters from its override
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
