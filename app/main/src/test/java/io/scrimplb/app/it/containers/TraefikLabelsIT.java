@@ -667,12 +667,12 @@ class TraefikLabelsIT {
             R.a.Rule=Host(`other.test`) => -R.a.Rule
             R.a.entrypoints=web M.#.redirectscheme.scheme=https => -R.a.middlewares
             -R.a.rule R.a.tls=true => R.a.rule=Host(`@@`)
-            R.a.service=other@file => -R.a.service scrimp.port=PORT
+            R.a.service=other@file => scrimp.enable=false
             R.a.service=api@internal => scrimp.enable=false
             R.a.tls.options=mutual@file => -R.a.tls scrimp.filters.0.auth.client-ca=PEM
             R.a.middlewares=, => -R.a.middlewares
             S.passhostheader=false => -S. label
-            S.server.url=http://other => -S. scrimp.port=PORT
+            S.server.url=http://other => scrimp.enable=false
             S.server.weight=2 => -S. scrimp.weight=2
             S.strategy=p2c => -S. scrimp.balance=round-robin
             S.healthcheck.method=HEAD => -S. scrimp.health.path=/

@@ -206,6 +206,12 @@ public enum HostingProblem implements ProblemCode {
             "Write the restriction as scrimp.password, scrimp.login or scrimp.allow, and"
                     + " remove {label}. To keep Traefik's labels instead, use"
                     + " --docker traefik, and remove the scrimp labels for domains, paths and the port.")),
+    CONTAINER_REQUESTS_DIVERTED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: {label} may restrict access to it, because it sends the requests"
+                    + " to another server, which may be a login proxy.",
+            diversionHint() + ".")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
@@ -250,6 +256,13 @@ public enum HostingProblem implements ProblemCode {
 
     HostingProblem(Definition definition) {
         this.definition = definition;
+    }
+
+    /** Returns the hint, without a final period, for a Traefik label that sends requests to another server. */
+    public static String diversionHint() {
+        return "Give the domain to the server that it names, and add the label scrimp.enable=false to this container."
+                + " If the container has other routers that lead to itself, remove only this router and its service."
+                + " Do not just remove the label, unless that server is the container itself";
     }
 
     /** Returns the hint for a missing setting. The explanation is empty, or ends in a space. */

@@ -143,12 +143,16 @@ record ContainerLabels(
         List<String> published = applications.stream()
                 .flatMap(labelled -> labelled.config().domains().stream())
                 .toList();
-        Optional<String> lost = traefikLabels
-                .restriction(config, shared, published)
-                .filter(label -> !fromTraefik || overrides(own, traefik))
+        boolean replacesTraefik = !fromTraefik || overrides(own, traefik);
+        Optional<String> diversion = traefikLabels.diversion().filter(label -> replacesTraefik);
+        Optional<String> lost = diversion
+                .or(() -> traefikLabels.restriction(config, shared, published).filter(label -> replacesTraefik))
                 .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
-        lost.ifPresent(label -> problems.add(HostingProblem.CONTAINER_PROTECTION_IGNORED.of(
-                arg("container", shownName), arg("label", UntrustedText.printable(label)))));
+        HostingProblem loss = diversion.isPresent()
+                ? HostingProblem.CONTAINER_REQUESTS_DIVERTED
+                : HostingProblem.CONTAINER_PROTECTION_IGNORED;
+        lost.ifPresent(label ->
+                problems.add(loss.of(arg("container", shownName), arg("label", UntrustedText.printable(label)))));
         return new ContainerLabels(
                 problems.isEmpty() ? applications : List.of(),
                 problems.stream().distinct().limit(MAX_PROBLEMS).toList(),

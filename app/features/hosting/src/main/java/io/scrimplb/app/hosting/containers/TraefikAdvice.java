@@ -15,7 +15,9 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
+import java.net.URI;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,7 +39,7 @@ final class TraefikAdvice {
 
     /** Matches a {@code forwardauth} address that has no password and no unknown parameter, which may be a secret. */
     private static final Pattern ADDRESS =
-            Pattern.compile("https?://(?<host>[\\w.-]+)(:(?<port>[0-9]{1,5}))?(/[\\w./-]*)?"
+            Pattern.compile("https?://(?<host>[\\w.-]+)(:(?<port>[0-9]{1,5}))?(?<path>/[\\w./-]*)?"
                     + "(?:[?&](?:rd|authelia_url|allowed_\\w+)=[^&\\s]*)*+");
 
     /** Matches a label that says that its container is public, such as {@code traefik.external=true}. */
@@ -252,6 +254,10 @@ final class TraefikAdvice {
     private Optional<String> applicationAt(Matcher address, String middleware) {
         String host = address.group("host");
         int port = Integer.parseInt(Objects.requireNonNullElse(address.group("port"), "80"));
+        String path = URI.create("http://host" + Objects.requireNonNullElse(address.group("path"), "/"))
+                .normalize()
+                .getPath();
+        Optional<String> route = longestPrefix(host, path).filter(prefix -> coversWholeSegments(prefix, path));
         Map<String, String> byService = new HashMap<>();
         for (Neighbour neighbour : containers) {
             boolean named = neighbour.container().name().equals(host)
@@ -262,6 +268,7 @@ final class TraefikAdvice {
                         ? application.applicationPort() == port
                         : address.group("port") == null
                                 && application.domains().contains(host)
+                                && route.filter(application.paths()::contains).isPresent()
                                 && neighbour.labels().parsed().size() == 1
                                 && !neighbour.middlewares().contains(middleware);
                 if (matches) {
@@ -270,6 +277,20 @@ final class TraefikAdvice {
             }
         }
         return byService.values().stream().findFirst().filter(only -> byService.size() == 1);
+    }
+
+    /** Returns the prefix that gets a path in Traefik. Refused containers count, and so do parts of a segment. */
+    private Optional<String> longestPrefix(String host, String path) {
+        return containers.stream()
+                .flatMap(neighbour -> neighbour.labels().closed().stream())
+                .filter(routes -> routes.domains().contains(host))
+                .flatMap(routes -> routes.paths().stream())
+                .filter(path::startsWith)
+                .max(Comparator.comparingInt(String::length));
+    }
+
+    private static boolean coversWholeSegments(String prefix, String path) {
+        return prefix.endsWith("/") || (path + "/").startsWith(prefix + "/");
     }
 
     private static Optional<String> positive(TraefikOptions options, String name) {

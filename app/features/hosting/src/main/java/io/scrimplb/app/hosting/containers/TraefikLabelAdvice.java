@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.containers.TraefikLabels.Router;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -28,9 +29,11 @@ final class TraefikLabelAdvice {
     /** For the unsupported keys of routers and services, the Scrimp label that serves the same purpose. */
     private static final Map<String, String> REPLACEMENTS = Map.of(
             "service", "port",
-            "loadbalancer.server.url", "port",
             "loadbalancer.server.weight", "weight",
             "loadbalancer.strategy", "balance");
+
+    private static final String FOR_DIVERSION =
+            "; it sends the requests to another server, which may be a login proxy. " + HostingProblem.diversionHint();
 
     /** Matches the parts of a rule for which a filter has a condition. */
     private static final Pattern CONDITION =
@@ -58,6 +61,9 @@ final class TraefikLabelAdvice {
         if (key.equals("service") && value.endsWith("@internal")) {
             return "; if this is Traefik's own container, stop it, or give it the label scrimp.enable=false";
         }
+        if (key.equals("service") && !value.isEmpty()) {
+            return FOR_DIVERSION;
+        }
         if (key.equals("tls.options")) {
             return "; we cannot read these options. If they have no clientAuth, remove the label. Otherwise, use the"
                     + " label scrimp." + newFilter(key) + ".auth.client-ca";
@@ -69,6 +75,9 @@ final class TraefikLabelAdvice {
 
     /** @param routers all routers of the container that become routes */
     String forService(String key, Router router, List<Router> routers) {
+        if (TraefikLabels.DIVERTING_SERVICE_KEY.matcher(key).matches()) {
+            return FOR_DIVERSION;
+        }
         if (key.equals(TraefikLabels.TRANSPORT)) {
             return "; if the container has a self-signed certificate, add the label scrimp.backend-tls.insecure=true";
         }

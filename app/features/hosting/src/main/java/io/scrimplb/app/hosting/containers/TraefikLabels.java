@@ -88,16 +88,23 @@ final class TraefikLabels {
 
     /** Matches the keys of a service that are known not to restrict access. */
     static final Pattern OPEN_SERVICE_KEY =
-            Pattern.compile("loadbalancer\\.(server\\.(port|scheme|url|weight|preservepath|tls)"
+            Pattern.compile("loadbalancer\\.(server\\.(port|scheme|weight|preservepath|tls)"
                     + "|serverstransport|strategy|passhostheader|terminationdelay"
                     + "|((passive)?healthcheck|sticky|responseforwarding|proxyprotocol)(\\..+)?)");
 
+    /** Matches the keys of a service that name another server or another service. */
+    static final Pattern DIVERTING_SERVICE_KEY = Pattern.compile(
+            "loadbalancer\\.servers?(\\[[0-9]+])?\\.(url|address)|(weighted|highestrandomweight|mirroring|failover)\\..+");
+
+    private static final Pattern SERVICE_LABEL = Pattern.compile("traefik\\.(http|tcp|udp)\\.services\\.[^.]+\\.(.+)");
+
     /** Matches the labels outside of routers that are known not to restrict access, including those of Traefik 1. */
-    private static final Pattern OPEN_LABEL = Pattern.compile("traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
-            + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
-            + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
-            + "|([^.]+\\.)?(port|protocol|weight|backend(\\..*)?"
-            + "|frontend\\.(passhostheader|passtlscert|priority|(errors|headers|redirect)\\..*)))");
+    private static final Pattern OPEN_LABEL = Pattern.compile(
+            "traefik\\.(enabled?|(docker|swarm|tls\\.stores)\\..*"
+                    + "|(http|tcp)\\.middlewares\\.[^.]+\\..+"
+                    + "|(http|tcp|udp)\\.services\\.[^.]+\\." + OPEN_SERVICE_KEY.pattern()
+                    + "|([^.]+\\.)?(port|protocol|weight|backend(\\..*)?"
+                    + "|frontend\\.(passhostheader|passtlscert|priority|(errors|headers)\\..*|redirect\\.(entrypoint|permanent))))");
 
     private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp|udp)\\.routers\\.[^.]+\\.(.+)");
 
@@ -317,6 +324,51 @@ final class TraefikLabels {
                         .findFirst());
     }
 
+    /**
+     * Names a label that sends the container's requests to another server, even if {@code traefik.enable} is false. That
+     * server may be a login proxy, which forwards to the container only the requests that it admits.
+     */
+    Optional<String> diversion() {
+        return container.labels().entrySet().stream()
+                .filter(label -> diverts(
+                        label.getKey().toLowerCase(Locale.ROOT),
+                        label.getValue().strip()))
+                .map(Map.Entry::getKey)
+                .min(Comparator.naturalOrder());
+    }
+
+    private boolean diverts(String label, String value) {
+        Matcher router = ROUTER_KEY.matcher(label);
+        Matcher service = SERVICE_LABEL.matcher(label);
+        if (value.isEmpty() || value.endsWith("@internal")) {
+            return false;
+        }
+        return router.matches()
+                ? router.group(2).equals("service") && !isOwnService(router.group(1), value)
+                : service.matches()
+                        && DIVERTING_SERVICE_KEY.matcher(service.group(2)).matches();
+    }
+
+    /** Returns whether the container's labels define a service, or Traefik creates it because they define none. */
+    private boolean isOwnService(String protocol, String written) {
+        String name = DockerConfig.traefikName(written);
+        String prefix = PREFIX + protocol + ".services.";
+        List<String> labels = container.labels().keySet().stream()
+                .map(label -> label.toLowerCase(Locale.ROOT))
+                .filter(label -> label.startsWith(prefix))
+                .toList();
+        return labels.isEmpty()
+                ? name.equals(defaultServiceName())
+                : labels.stream().anyMatch(label -> label.startsWith(prefix + name + "."));
+    }
+
+    private String defaultServiceName() {
+        String service = container.labels().get(ContainerLabels.COMPOSE + "service");
+        String project = container.labels().get(ContainerLabels.COMPOSE + "project");
+        String name = service == null || project == null ? container.name() : service + "-" + project;
+        return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+    }
+
     private String labelsOfRouter(String name) {
         String labels = container.labels().keySet().stream()
                 .filter(label -> label.toLowerCase(Locale.ROOT).startsWith("traefik.http.routers." + name + "."))
@@ -377,7 +429,8 @@ final class TraefikLabels {
             case "entrypoints" -> http && !TraefikEntryPoints.isPublic(names(value), config);
             case "rule" -> TraefikRule.parse(value).isEmpty() && !isReplacedByOwnRoutes(value);
             case "tls.options" -> !value.equals("default");
-            case "service", "priority", "tls.passthrough" -> false;
+            case "service" -> !isOwnService(router.group(1), value);
+            case "priority", "tls.passthrough" -> false;
             default -> !HARMLESS.matcher(router.group(2)).matches();
         };
     }
@@ -752,7 +805,7 @@ final class TraefikLabels {
      */
     private Map<String, String> service(Router router) {
         List<String> named = serviceNames(router.keys());
-        if (named.size() > 1 || !all("services").keySet().containsAll(named)) {
+        if (named.size() > 1 || !named.stream().allMatch(service -> isOwnService("http", service))) {
             refuseRouterKey(router.name(), "service", router.keys().getOrDefault("service", ""));
         }
         Map<String, String> labels = new HashMap<>();

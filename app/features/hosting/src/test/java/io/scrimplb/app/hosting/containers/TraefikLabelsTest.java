@@ -497,6 +497,82 @@ final class TraefikLabelsTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "/v1, /v2, ''",
+        "/v1, /authelia, portal",
+        "/, /authelia, portal",
+        "/, /v2, api",
+        "/, /auth, ''",
+        "/authelia/api/other, /v2, ''",
+        "/authelia, /authelia, ''"
+    })
+    void theAdviceNamesAnApplicationOnlyIfItGetsThePathOfTheLogin(String api, String portal, String named) {
+        run("web", USER + "M.m.forwardauth.address=https://host.test/v1/../authelia/api/verify");
+        run("api", "scrimp.domains=host.test scrimp.paths=" + api);
+        run("portal", "scrimp.domains=host.test scrimp.paths=" + portal);
+
+        assertThat(problems().toString())
+                .contains(named.isEmpty() ? "verify\",\"headers\"" : "\"application\":\"" + named + "\"");
+    }
+
+    @Test
+    void theAdviceDoesNotNameTheSiteAboveALoginServiceThatIsRefused() {
+        run("web", USER + "M.m.forwardauth.address=https://host.test/authelia/api/verify");
+        run("site", "R.s.rule=Host(`host.test`)");
+        run("portal", "R.p.rule=Host(`host.test`)&&PathPrefix(`/authelia`) R.p.middlewares=m");
+
+        assertThat(problems().toString()).contains("verify\",\"headers\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "traefik.http.services.s.loadbalancer.server.url=http://authentik:9000",
+                "traefik.http.services.s.loadBalancer.server.URL=http://authentik:9000 R.a.service=s",
+                "traefik.http.services.s.weighted.services[0].name=authentik",
+                "traefik.http.services.s.failover.service=authentik",
+                "R.a.service=authentik",
+                "R.a.service=authentik@docker traefik.http.services.s.loadbalancer.server.port=80",
+                "R.a.service=s@file traefik.http.services.s.loadbalancer.server.port=80",
+                "R.a.service=web traefik.http.services.s.loadbalancer.server.port=80"
+            })
+    void aContainerWhoseRequestsGoToAnotherServerIsNotServedDirectly(String labels) {
+        for (String own : List.of("", " scrimp.port=80", " scrimp.domains=a.test", " scrimp.paths=/")) {
+            run("web", RULE + labels + own);
+
+            assertThat(table.result(now, true).applications()).allMatch(definition -> definition.isClosed());
+            assertThat(problems())
+                    .isNotEmpty()
+                    .allSatisfy(problem -> assertThat(problem.hint() + problem.message())
+                            .containsIgnoringCase("give the domain to the server that it names")
+                            .doesNotContain("scrimp.port"));
+        }
+
+        run("web", RULE + labels + " scrimp.enable=false");
+        run("authentik", "scrimp.domains=a.test");
+        assertThat(problems()).isEmpty();
+        assertThat(table.result(now, true).applications()).singleElement().matches(served -> !served.isClosed());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`) R.b.service=noop@internal",
+                "traefik.tcp.routers.a.service=s traefik.http.services.s.loadbalancer.server.port=80",
+                "traefik.frontend.redirect.replacement=https://login.test"
+            })
+    void ownDomainsDoNotReplaceALabelThatKeepsRequestsFromTheContainer(String labels) {
+        run("web", labels + " scrimp.domains=a.test scrimp.paths=/");
+        assertRefused("may restrict access");
+    }
+
+    @Test
+    void aRouterMayNameTheServiceThatTraefikCreatesForItsContainer() {
+        run("web", RULE + "R.a.service=web");
+        assertThat(routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
     @CsvSource({"true, false, true", "false, false, false", "true, true, false"})
     void aWildcardOnTraefiksOwnContainerCoversTheOthers(boolean enabled, boolean inherited, boolean used)
             throws Exception {
@@ -711,7 +787,10 @@ final class TraefikLabelsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=s",
+                "R.a.rule=HostRegexp(`(a|b).test`) R.a.tls.certresolver=le R.a.priority=1 R.a.service=web",
+                "R.a.service=S@docker traefik.http.services.s.loadbalancer.server.port=80",
+                "R.a.service=web-shop com.docker.compose.project=shop com.docker.compose.service=web",
+                "traefik.tcp.routers.a.service=s traefik.tcp.services.s.loadbalancer.server.port=22",
                 "R.a.rule=HostRegexp(`a.test`)&&PathPrefix(`/x`) scrimp.paths=/x",
                 "R.a.rule=Host(`a.test`)||(Host(`x.test`)&&Path(`/a`))",
                 "R.a.rule=Host(`x.test`)&&!Path(`/a`)||Host(`A.test`)",
