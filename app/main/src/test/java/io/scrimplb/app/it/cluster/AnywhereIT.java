@@ -120,6 +120,11 @@ class AnywhereIT {
                         application -> application.toString().contains("[100:")));
     }
 
+    /** All hosts of this test have the name of the machine that runs it. */
+    private static boolean isAboutSharedName(JsonNode problem) {
+        return problem.path("code").asText().equals("machine-name-shared");
+    }
+
     private void awaitCalm(int members, List<String> loadBalancers, List<String> backends) {
         Waiting.until("all are there, and nobody lists a problem", () -> {
             List<JsonNode> all = new ArrayList<>();
@@ -128,7 +133,7 @@ class AnywhereIT {
                 all.add(status(host, loadBalancers.contains(host) ? 9494 : 9495));
             }
             return all.stream()
-                    .allMatch(status -> status.path("problems").isEmpty()
+                    .allMatch(status -> status.path("problems").valueStream().allMatch(AnywhereIT::isAboutSharedName)
                             && status.path("members").size() == members);
         });
     }
@@ -172,6 +177,8 @@ class AnywhereIT {
         Figures.tell("served again after the restart of one of two", served("lb1", names));
         served("lb2", names);
         awaitCalm(5, List.of("lb1", "lb2"), List.of(names));
+        assertThat(status("lb1", 9494).path("problems").toString())
+                .contains("192.168.1.10 (via " + fabric.address(8), "192.168.1.10 (via " + fabric.address(9));
 
         // The application stays, and the load balancers remember it.
         backends.get(2).kill();

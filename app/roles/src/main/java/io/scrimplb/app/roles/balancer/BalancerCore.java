@@ -58,6 +58,7 @@ import io.scrimplb.app.routing.lease.LeaseTable;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.planner.ClosedRoute;
+import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
@@ -360,6 +361,9 @@ public final class BalancerCore {
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
+            var names = new SharedMachineNames(EndpointAddressRules::readInterfaces);
+            to.addListener(names);
+            to.addProblems(names::problems);
             to.addResources(new ConfigResources(store(), config, roster).resources());
             to.addResources(new ProcessResources(new LogLevel()).resources());
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));

@@ -319,6 +319,16 @@ public enum RoutingProblem implements ProblemCode {
             "Their access filters for all applications differ: {name} has {theirs}, and {other} has {ours}.",
             "Unless that is intended, give both the same filters and run 'scrimp reload', or move the filters to the"
                     + " document defaults/applications.")),
+    MACHINE_NAME_SHARED(warning(
+            "machine",
+            "Several machines are called {name}",
+            "The machines at {addresses} are taken for one machine, so each can remove the protection that another has"
+                    + " given to a route.",
+            "Rename all but one of them. With the package, add the line HOSTNAME=NEW to /etc/scrimplb/environment, and"
+                    + " run 'sudo systemctl try-restart scrimplb scrimplb-backend'. With Docker, add \"hostname: NEW\" to"
+                    + " the service in the Compose file, and run 'docker compose up -d'. With the jar, restart it with"
+                    + " the environment variable HOSTNAME=NEW. If the machine got its name from its invitation, let it"
+                    + " join again with the command from 'scrimp invite NEW' instead.")),
     NEVER_CAUGHT_UP(error(
             "load balancer",
             "The load balancer {name} answers every request with 503",

@@ -214,7 +214,7 @@ public record EndpointAddressRules(
         return new Verdict(endpoint, null);
     }
 
-    public boolean isThisHost(InetAddress address) {
+    private boolean isThisHost(InetAddress address) {
         return address.isLoopbackAddress() || local.contains(address);
     }
 

@@ -287,16 +287,6 @@ public enum RegistryProblem implements ProblemCode {
                             + " machine keep receiving requests as long as they respond.",
                     "Start Scrimp on that machine again.")
             .withCondition(Problem.AWAY)),
-    MACHINE_NAME_SHARED(warning(
-            "machine",
-            "Several machines are called {name}",
-            "The machines at {addresses} are taken for one machine, so each can remove the protection that another has"
-                    + " given to a route.",
-            "Rename all but one of them. With the package, add the line HOSTNAME=NEW to /etc/scrimplb/environment, and"
-                    + " run 'sudo systemctl try-restart scrimplb scrimplb-backend'. With Docker, add \"hostname: NEW\" to"
-                    + " the service in the Compose file, and run 'docker compose up -d'. With the jar, restart it with"
-                    + " the environment variable HOSTNAME=NEW. If the machine got its name from its invitation, let it"
-                    + " join again with the command from 'scrimp invite NEW' instead.")),
     BACKEND_LEFT(warning(
                     "backend",
                     "Scrimp on {name} is gone",

@@ -10,12 +10,10 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.io.UntrustedText;
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -174,51 +172,6 @@ final class KnownMember {
                 && facts.claims().equals(other.facts.claims())
                 && facts.address().isPresent()
                 && facts.address().equals(other.facts.address());
-    }
-
-    /** Returns whether the member has announced itself, and is neither suspected, leaving nor absent. */
-    boolean isActive() {
-        return hasAnnounced() && !suspected && !announcement.leaving() && !isAbsent();
-    }
-
-    /**
-     * Returns whether the addresses show that two members are on different machines. Two runs of one process agree in
-     * the address that they report and in the one that they connect from, whereas NAT can make one of them equal for
-     * two machines. A load balancer and a backend on one machine may use different interfaces, so both must differ.
-     */
-    boolean isOnOtherMachineThan(KnownMember other, Predicate<InetAddress> isThisHost) {
-        boolean reportsOther = !AddressText.host(member.address()).equals(AddressText.host(other.member.address()));
-        boolean connectsFromOther =
-                connectsFromOutside(other, isThisHost) && other.connectsFromOutside(this, isThisHost);
-        if (member.role() != other.member.role()) {
-            return reportsOther && connectsFromOther;
-        }
-        return reportsOther || connectsFromOther;
-    }
-
-    /** Returns whether this member is known to connect from an address that is not one of the other's. */
-    private boolean connectsFromOutside(KnownMember other, Predicate<InetAddress> isThisHost) {
-        InetAddress own = provenAddress().orElse(null);
-        InetAddress theirs = other.provenAddress().orElse(null);
-        return own != null
-                && theirs != null
-                && !own.equals(theirs)
-                && !own.equals(other.member.address().getAddress())
-                && !(isThisHost.test(own) && isThisHost.test(theirs));
-    }
-
-    private Optional<InetAddress> provenAddress() {
-        return facts == null ? Optional.empty() : facts.address();
-    }
-
-    /** Returns the member's address, and the one that it connects from if that differs. */
-    String describeAddress() {
-        String reported = AddressText.host(member.address());
-        return provenAddress()
-                .filter(seen -> !seen.isLoopbackAddress()
-                        && !seen.equals(member.address().getAddress()))
-                .map(seen -> reported + " (via " + seen.getHostAddress() + ")")
-                .orElse(reported);
     }
 
     /** Returns false if this member has applications, but none that continues one of the other's. */

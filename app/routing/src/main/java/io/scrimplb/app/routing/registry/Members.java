@@ -1,18 +1,13 @@
 package io.scrimplb.app.routing.registry;
 
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
-import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -23,9 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +28,6 @@ final class Members {
     static final int MAX_ABSENT = 200;
 
     private static final int HANDLE_ID_CHARS = 8;
-    private static final int MAX_LISTED_ADDRESSES = 5;
 
     /** The members by ID, in the order in which they joined or left. */
     private final Map<String, KnownMember> byId = new LinkedHashMap<>();
@@ -197,28 +188,6 @@ final class Members {
         return container.hasPort() && saved.lastSeen() == null
                 ? container.at(Application.NO_PORT, NamedEndpoint.of(Application.STOPPED, null))
                 : container.withPort(Application.NO_PORT);
-    }
-
-    /** Returns a warning for each name that several machines have. Guards know a machine only by its name. */
-    List<Problem> sharedNames(Predicate<InetAddress> isThisHost) {
-        Map<String, List<KnownMember>> byName = all().filter(KnownMember::isActive)
-                .collect(Collectors.groupingBy(
-                        known -> KnownMember.nameOf(known.member()), TreeMap::new, Collectors.toList()));
-        List<Problem> problems = new ArrayList<>();
-        byName.forEach((name, namesakes) -> {
-            List<String> addresses = namesakes.stream()
-                    .filter(known ->
-                            namesakes.stream().anyMatch(other -> known.isOnOtherMachineThan(other, isThisHost)))
-                    .map(KnownMember::describeAddress)
-                    .distinct()
-                    .sorted()
-                    .toList();
-            if (!addresses.isEmpty()) {
-                problems.add(RegistryProblem.MACHINE_NAME_SHARED.about(
-                        name, arg("addresses", Problem.listed(addresses, MAX_LISTED_ADDRESSES))));
-            }
-        });
-        return problems;
     }
 
     /** Drops the absent members that have reached their deadline, have no application, or exceed the limit. */

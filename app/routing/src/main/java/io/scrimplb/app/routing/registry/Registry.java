@@ -242,7 +242,6 @@ public final class Registry {
         List<MemberStatus> shown = new ArrayList<>();
         List<Problem> problems = new ArrayList<>(current.problems());
         problems.addAll(problemsOfDefaults(current));
-        problems.addAll(members.sharedNames(addresses::isThisHost));
         for (KnownMember known :
                 members.all().sorted(Comparator.comparing(KnownMember::handle)).toList()) {
             problems.addAll(known.refusals());

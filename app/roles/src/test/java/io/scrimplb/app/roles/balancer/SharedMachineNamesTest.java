@@ -1,17 +1,17 @@
-package io.scrimplb.app.routing.registry;
+package io.scrimplb.app.roles.balancer;
 
-import static io.scrimplb.app.routing.registry.TestCluster.address;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,14 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member is written as its role, the address that it reports, and the address from which it connects. */
-class MachineNamesTest {
-    private final Registry registry = new Registry(
-            "lb",
-            TestCluster.policy(List.of()),
-            Clock.systemUTC(),
-            () -> 0,
-            TestCluster.NO_CERTIFICATES,
-            () -> Set.of(address(TestCluster.OWN_HOST)));
+class SharedMachineNamesTest {
+    private final SharedMachineNames names = new SharedMachineNames(() -> Set.of(address("10.9.9.9")));
     private final List<Member> members = new ArrayList<>();
 
     @ParameterizedTest
@@ -37,6 +31,7 @@ class MachineNamesTest {
             behind one NAT         | BACKEND 192.168.1.2 203.0.113.2 | BACKEND 192.168.1.3 203.0.113.2 | true
             behind two NATs        | BACKEND 172.17.0.2 203.0.113.2  | BACKEND 172.17.0.2 203.0.113.3  | true
             two roles              | LOAD_BALANCER 10.0.0.2 10.0.0.2 | BACKEND 10.0.0.3 10.0.0.3       | true
+            a tunnel               | LOAD_BALANCER 10.0.0.2 10.0.0.2 | BACKEND 127.0.0.1 203.0.113.2   | true
             a restart              | BACKEND 192.168.1.2 203.0.113.2 | BACKEND 192.168.1.2 203.0.113.2 | false
             a replacement          | LOAD_BALANCER 10.0.0.2 10.0.0.2 | LOAD_BALANCER 10.0.0.2 10.0.0.2 | false
             both roles on one      | LOAD_BALANCER 10.0.0.2 10.0.0.2 | BACKEND 127.0.0.1 10.0.0.2      | false
@@ -48,7 +43,7 @@ class MachineNamesTest {
         join("debian", first);
         join("debian", second);
 
-        assertThat(registry.status().problems()).as(situation).hasSize(warned ? 1 : 0);
+        assertThat(names.problems()).as(situation).hasSize(warned ? 1 : 0);
     }
 
     @ParameterizedTest
@@ -64,14 +59,14 @@ class MachineNamesTest {
         join("debian", "LOAD_BALANCER 203.0.113.9 127.0.0.1");
         join("debian", other);
 
-        assertThat(registry.status().problems()).hasSize(warned ? 1 : 0);
+        assertThat(names.problems()).hasSize(warned ? 1 : 0);
     }
 
     @Test
     void theWarningSaysHowToRenameAMachineAndThenEnds() {
         join("debian", "LOAD_BALANCER 10.9.9.9 127.0.0.1");
         join("debian", "BACKEND 10.0.0.2 10.0.0.2");
-        assertThat(registry.status().problems())
+        assertThat(names.problems())
                 .singleElement()
                 .extracting(Problem::details)
                 .asString()
@@ -79,7 +74,7 @@ class MachineNamesTest {
 
         members.remove(1);
         join("shop", "BACKEND 10.0.0.2 10.0.0.2");
-        assertThat(registry.status().problems()).isEmpty();
+        assertThat(names.problems()).isEmpty();
     }
 
     private void join(String name, String description) {
@@ -87,12 +82,16 @@ class MachineNamesTest {
         var member = new Member(
                 name + members.size(), name, Role.valueOf(parts[0]), new InetSocketAddress(parts[1], members.size()));
         members.add(member);
-        registry.applyView(new ClusterView(members.get(0), members, Set.of()));
+        names.viewChanged(new ClusterView(members.get(0), members, Set.of()));
         if (members.size() > 1) {
-            registry.applyAnnouncement(
+            names.documentChanged(
                     member,
-                    new Announcement(1, null, List.of()),
+                    new MemberDocument(1, ""),
                     new MemberFacts(Claims.UNLIMITED, Optional.of(address(parts[2]))));
         }
+    }
+
+    private static InetAddress address(String literal) {
+        return IpLiteral.parse(literal).orElseThrow();
     }
 }
