@@ -131,6 +131,15 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** Runs a command that must succeed, and returns its standard output. */
     String command(String... line) {
+        return run(true, line);
+    }
+
+    /** Runs a command that must fail, and returns its error output. */
+    String refusal(String... line) {
+        return run(false, line);
+    }
+
+    private String run(boolean succeeds, String... line) {
         String[] flags = line[0].equals("restore") || !locating.isEmpty()
                 ? new String[0]
                 : new String[] {"-c", directory.resolve("lb.yaml").toString()};
@@ -145,8 +154,8 @@ final class CommandedBalancer implements AutoCloseable {
                         new PrintWriter(errors, true),
                         () -> false)
                 .run(Stream.concat(Stream.of(line), Stream.of(flags)).toArray(String[]::new));
-        assertThat(code).as(errors.toString()).isZero();
-        return text.toString().strip();
+        assertThat(code == 0).as("%s%s", text, errors).isEqualTo(succeeds);
+        return (succeeds ? text : errors).toString().strip();
     }
 
     AdminClient.Reply send(String token, String method, String path, String json) throws IOException {
@@ -157,15 +166,19 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** Returns the status that a client gets for {@code a.test} with this {@code USER:PASSWORD}. */
     int status(String login) throws IOException {
-        String response = LoginTimeouts.repeatIfExpired(() -> get(login), text -> text);
+        return status("/", login);
+    }
+
+    int status(String path, String login) throws IOException {
+        String response = LoginTimeouts.repeatIfExpired(() -> get(path, login), text -> text);
         return Integer.parseInt(response.split(" ", -1)[1]);
     }
 
-    private String get(String login) throws IOException {
+    private String get(String path, String login) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(PATIENCE_MILLIS);
             String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-            String head = "GET / HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
+            String head = "GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
             socket.getOutputStream().write((head + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }

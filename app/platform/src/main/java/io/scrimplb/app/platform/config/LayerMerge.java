@@ -11,6 +11,8 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.Setting;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import java.util.ArrayList;
@@ -102,7 +104,20 @@ public final class LayerMerge {
                 .entries()
                 .forEach(
                         (name, entry) -> all.merge(name, entry, (lower, upper) -> mergeProtective(name, upper, lower)));
+        if (wouldLimitOtherLayer(application, replaced)) {
+            all.remove(ProtectedPaths.NAME);
+        }
         return new Mapping(application.origin(), all);
+    }
+
+    /** Returns whether the merged {@code protected-paths} would limit a key that was written without those paths. */
+    private static boolean wouldLimitOtherLayer(Mapping upperLayer, Mapping lowerLayer) {
+        JsonNode upper = ConfigJson.toJson(upperLayer);
+        JsonNode lower = ConfigJson.toJson(lowerLayer);
+        boolean limitsOther = upper.has(ProtectedPaths.NAME)
+                ? EverydayAccess.KEYS.stream().anyMatch(key -> lower.has(key) && !upper.hasNonNull(key))
+                : EverydayAccess.hasKey(upper);
+        return limitsOther && !EverydayAccess.haveSamePaths(upper, lower);
     }
 
     /** Merges a security setting. Lists of filters are concatenated without repeats, and a null removes nothing. */

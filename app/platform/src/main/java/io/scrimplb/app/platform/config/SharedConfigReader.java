@@ -25,8 +25,10 @@ import io.scrimplb.app.platform.config.application.ApplicationChecks;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.Setting;
 import io.scrimplb.app.platform.config.settings.SettingsDocument;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
@@ -323,12 +325,20 @@ public final class SharedConfigReader {
             return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, hashes, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
-        valid.entrySet().removeIf(entry -> !isValid(new Mapping(written.origin(), Map.ofEntries(entry))));
+        valid.keySet().removeIf(key -> !isValid(withNeededKeys(key, written)));
         boolean complete = SettingsSchema.names(Setting.Trait.PROTECTIVE).stream()
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);
         return new SettingsDocument(
                 SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, hashes, complete);
+    }
+
+    /** Returns one setting, together with those without which it cannot be valid. */
+    private static Mapping withNeededKeys(String key, Mapping settings) {
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(settings.entries());
+        boolean needsAccess = key.equals(ProtectedPaths.NAME);
+        entries.keySet().removeIf(other -> !other.equals(key) && !(needsAccess && EverydayAccess.KEYS.contains(other)));
+        return new Mapping(settings.origin(), entries);
     }
 
     private static boolean isValid(Mapping settings) {

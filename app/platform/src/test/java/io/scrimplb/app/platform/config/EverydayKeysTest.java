@@ -10,7 +10,9 @@ import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.config.application.ApplicationLabels;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -85,6 +87,113 @@ final class EverydayKeysTest {
             assertThat(ApplicationDefaults.BUILT_IN.with(result.config()).of(Application.named("a")))
                     .isEmpty();
         }
+    }
+
+    @Test
+    void protectedPathsLimitOnlyThePasswordLoginAndAllowListBesideThem() throws Exception {
+        String others = "header: 'A: b', filters: [{allow: 10.0.0.1}]";
+        ScrimpConfig config = Loading.text(
+                        directory,
+                        "a.yaml",
+                        "{allow: 10.0.0.0/8, applications: [{name: a, port: 1, protected-paths: [/a, /b], " + others
+                                + ", login: sso, allow: 10.0.0.2}]}")
+                .load()
+                .config();
+        var shared = SharedConfigReader.read(Map.of("applications", Map.of("a", "{\"allow\": \"10.0.0.3\"}")));
+        Application filters = first(application("port: 1, filters: [{allow: 10.0.0.0/8},"
+                + " {when: {paths: [/a, /b]}, allow: 10.0.0.2, auth: {login: sso}},"
+                + " {headers: {response: {set: {A: b}}}}, {allow: 10.0.0.1}, {allow: 10.0.0.3}]"));
+
+        assertThat(config.loadBalancer()
+                        .defaults()
+                        .with(shared.config())
+                        .of(config.backend().applications().get(0))
+                        .orElseThrow()
+                        .filters())
+                .isEqualTo(filters.options().settings().filters());
+    }
+
+    @Test
+    void theLabelForProtectedPathsIsAListThatMustNotBeEmpty() throws Exception {
+        Map<String, String> labels = new HashMap<>(Map.of("name", "a", "port", "80", "allow", "private"));
+        labels.put("protected-paths", "/a, /b");
+        assertThat(ApplicationLabels.read("a", labels).options().settings())
+                .isEqualTo(first(application("port: 1, allow: private, protected-paths: [/a, /b]"))
+                        .options()
+                        .settings());
+
+        for (String empty : List.of("", " ", "[]", ",", "/a,")) {
+            labels.put("protected-paths", empty);
+            assertThatThrownBy(() -> ApplicationLabels.read("a", labels)).isInstanceOf(ConfigException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            allow: private, protected-paths: []                                 | is empty
+            allow: private, protected-paths: null                               | is empty
+            protected-paths: /a                                                 | protects nothing by itself
+            protected-paths: /a, filters: [{allow: private}]                    | protects nothing by itself
+            allow: private, protected-paths: /a, paths: /shop                   | /shop/a
+            allow: private, protected-paths: /a, protocol: tcp, listen-port: 99 | works only with HTTP
+            allow: private, protected-paths: /a, protocol: udp, listen-port: 99 | works only with HTTP
+            """)
+    void protectedPathsThatWouldProtectNothingAreRefused(String keys, String reason) {
+        assertThat(application("port: 1, " + keys).problems())
+                .singleElement()
+                .asString()
+                .contains("protected-paths", reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"paths: /a/b", "paths: [/shop, /a]", "paths: /shop, strip-prefix: true"})
+    void aProtectedPathMayBeAboveTheApplicationOrTheResultOfARewrite(String keys) throws Exception {
+        assertThat(first(application("port: 1, allow: private, protected-paths: /a, " + keys))
+                        .options()
+                        .settings()
+                        .accessHashes())
+                .hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            allow: private, protected-paths: /a | "compress": true                          | true
+            allow: private, protected-paths: /a | "login": "sso"                            | false
+            allow: private                      | "login": "sso", "protected-paths": "/a"   | false
+            allow: private                      | "allow": "::1", "protected-paths": "/a"   | true
+            """)
+    void aRedefinitionLimitsNoKeyThatWasWrittenWithoutThosePaths(String file, String variable, boolean limited)
+            throws Exception {
+        Loading loading = application("port: 1, " + file)
+                .with("SCRIMP_APPLICATIONS", "[{\"name\": \"a\", \"port\": 2, " + variable + "}]");
+
+        assertThat(first(loading).options().settings().filters())
+                .isNotEmpty()
+                .allMatch(filter -> filter instanceof ConditionalSpec == limited);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"null", "[]", "\"\"", "\"/admin*\""})
+    void invalidProtectedPathsInAnOverrideCloseTheApplication(String paths) {
+        var shared = SharedConfigReader.read(
+                Map.of("applications", Map.of("a", "{\"allow\": \"::1\", \"protected-paths\": " + paths + "}")));
+
+        assertThat(ApplicationDefaults.BUILT_IN.with(shared.config()).of(Application.named("a")))
+                .isEmpty();
+    }
+
+    @Test
+    void anotherInvalidKeyOfAnOverrideLeavesItsProtectedPathsInForce() {
+        var shared = SharedConfigReader.read(Map.of(
+                "applications", Map.of("a", "{\"allow\": \"::1\", \"protected-paths\": \"/a\", \"sticky\": \"x\"}")));
+
+        assertThat(ApplicationDefaults.BUILT_IN
+                        .with(shared.config())
+                        .of(Application.named("a"))
+                        .orElseThrow()
+                        .filters())
+                .singleElement()
+                .isInstanceOf(ConditionalSpec.class);
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -378,8 +379,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         for (var definition : known.definitions().values()) {
             Application application = definition.application();
             if (after.hasVoidReplacement(application) && !before.hasVoidReplacement(application)) {
-                return List.of(
-                        "to make " + application.name() + " public, remove its protection from its labels or file");
+                return List.of("to make " + application.name() + " public, remove its protection from its labels or"
+                        + " file; to make some of its paths public, set protected-paths there");
+            }
+            Optional<String> unreachable = after.unreachableProtectedPath(application);
+            if (unreachable.isPresent() && !unreachable.equals(before.unreachableProtectedPath(application))) {
+                return List.of(ProtectedPaths.NAME + ": " + unreachable.get());
             }
         }
         Stream<Application> edited = candidate.staticBackends().stream()

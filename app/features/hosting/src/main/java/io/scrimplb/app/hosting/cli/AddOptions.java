@@ -17,6 +17,7 @@ import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.EverydayKey;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
@@ -46,6 +48,7 @@ final class AddOptions {
     private final CommandContext context;
     private final Supplier<Optional<String>> container;
     private final Map<String, Supplier<List<String>>> everyday = new HashMap<>();
+    private final Supplier<List<String>> protectedPaths;
     private final BooleanSupplier compress;
     private final Supplier<List<String>> unset;
     private final BooleanSupplier spa;
@@ -57,6 +60,8 @@ final class AddOptions {
         spec.usageMessage().abbreviateSynopsis(true);
         container = CommandSpecs.option(spec, "NAME", "Uses the port inside this container", "--container");
         FilterSchema.EVERYDAY.forEach(key -> everyday.put(key.name(), option(spec, key)));
+        protectedPaths = repeatable(
+                spec, "--" + ProtectedPaths.NAME, "PATH", "Limits --password, --login and --allow to this path");
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
@@ -87,8 +92,18 @@ final class AddOptions {
     }
 
     boolean changesAccess() {
-        return EverydayAccess.KEYS.stream()
-                .anyMatch(key -> !given(key).isEmpty() || unset.get().contains(key));
+        return !protectedPaths.get().isEmpty()
+                || unset.get().contains(ProtectedPaths.NAME)
+                || EverydayAccess.KEYS.stream()
+                        .anyMatch(key -> !given(key).isEmpty() || unset.get().contains(key));
+    }
+
+    /** Returns the {@link ProtectedPaths} that an application with these keys will have. */
+    List<String> protectedPathsAfter(JsonNode present) {
+        List<String> kept = unset.get().contains(ProtectedPaths.NAME) ? List.of() : ProtectedPaths.in(present);
+        return Stream.concat(kept.stream(), KeyChanges.elements(protectedPaths.get()))
+                .distinct()
+                .toList();
     }
 
     /** Returns the options that {@link #changesAccess change access}, for a shell. */
@@ -98,6 +113,7 @@ final class AddOptions {
         for (String key : EverydayAccess.KEYS) {
             given(key).forEach(value -> text.append(" --" + key + " " + QuotedText.forShell(value)));
         }
+        protectedPaths.get().forEach(path -> text.append(" --" + ProtectedPaths.NAME + " " + QuotedText.forShell(path)));
         return text.toString();
     }
 
@@ -128,17 +144,31 @@ final class AddOptions {
         }
         container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
         applyEverydayFlags(keys);
+        if (!protectedPaths.get().isEmpty()) {
+            keys.setProtectedPaths(protectedPathsAfter(present));
+        } else if (keys.accessKeys().isEmpty()) {
+            keys.unset(ProtectedPaths.NAME);
+        }
         return keys;
     }
 
-    /** Describes each list to which the options have added, after {@link #apply}. */
+    /** Describes each list to which the options have added, and the paths that they protect, after {@link #apply}. */
     List<String> resultingLists(KeyChanges keys) {
-        return FilterSchema.EVERYDAY.stream()
+        Stream<String> lists = FilterSchema.EVERYDAY.stream()
                 .filter(list -> list.key().type() instanceof ListType<?>
                         && !given(list.name()).isEmpty())
                 .map(list -> list.name() + " now lists " + String.join(", ", keys.entries(list.name())))
-                .sorted()
-                .toList();
+                .sorted();
+        return Stream.concat(lists, protectedPathsNote(keys).stream()).toList();
+    }
+
+    private Optional<String> protectedPathsNote(KeyChanges keys) {
+        List<String> paths = keys.protectedPaths();
+        List<String> limited = keys.accessKeys();
+        return changesAccess() && !paths.isEmpty()
+                ? Optional.of(String.join(" and ", limited) + (limited.size() == 1 ? " applies" : " apply")
+                        + " only to " + QuotedText.line(String.join(", ", paths)))
+                : Optional.empty();
     }
 
     /** Says what a new redirect or target has displaced, after {@link #apply}. */

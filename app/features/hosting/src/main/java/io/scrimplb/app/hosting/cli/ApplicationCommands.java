@@ -25,6 +25,7 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -70,12 +71,13 @@ public final class ApplicationCommands {
                 "",
                 "Examples:  scrimp add blog=3000,blog.example.com",
                 "           scrimp add blog --password anna",
+                "           scrimp add blog --password anna --protected-paths /admin",
                 "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
                 "Saves a file in apps.d (exit code 0), then checks target, DNS and certificate.",
-                "Only the given settings change. --allow, --password and --header add to their",
-                "lists. To replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
+                "Only the given settings change. Repeatable options add to their lists. To",
+                "replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<String> written = CommandSpecs.argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
@@ -133,8 +135,22 @@ public final class ApplicationCommands {
         if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
             return false;
         }
-        KeyChanges keys = options.apply(flag, access.inForce());
+        // An override takes over the keys of the definition only if it protects all of their paths.
+        boolean takesOver = EverydayAccess.haveSamePaths(access.defined(), access.inForce())
+                && ProtectedPaths.cover(
+                        options.protectedPathsAfter(access.inForce()), ProtectedPaths.in(access.defined()));
+        KeyChanges keys = options.apply(flag, takesOver ? access.inForce() : access.overridingWithPaths());
+        if (keys.accessKeys().isEmpty() && !keys.protectedPaths().isEmpty()) {
+            throw new CommandFailure(name + " was not changed: --protected-paths needs --password, --login or --allow."
+                    + " To limit the protection that its labels or its file set, set protected-paths there");
+        }
         ObjectNode patch = keys.changes();
+        if (patch.remove(ProtectedPaths.NAME) != null) {
+            // Other paths apply only to the keys that the override has itself.
+            keys.accessKeys().stream()
+                    .filter(key -> !access.overriding().has(key))
+                    .forEach(key -> patch.set(key, keys.get(key)));
+        }
         Set<String> replaced = new TreeSet<>(access.replaced());
         for (String key : patch.propertyStream().map(Map.Entry::getKey).toList()) {
             if (!EverydayAccess.KEYS.contains(key)) {
@@ -143,7 +159,7 @@ public final class ApplicationCommands {
             if (patch.path(key).isNull() && replaced.contains(key)) {
                 // Unsetting a replacement returns to the definition's own value.
                 replaced.remove(key);
-            } else if (access.defined().has(key)) {
+            } else if (takesOver && access.defined().has(key)) {
                 replaced.add(key);
             }
         }
@@ -151,6 +167,13 @@ public final class ApplicationCommands {
             patch.putNull("replace");
         } else {
             replaced.forEach(patch.putArray("replace")::add);
+        }
+        boolean hasOwnKey = EverydayAccess.KEYS.stream()
+                .anyMatch(key -> patch.has(key) ? patch.hasNonNull(key) : access.overriding().has(key));
+        if (hasOwnKey && !keys.protectedPaths().isEmpty()) {
+            patch.set(ProtectedPaths.NAME, keys.get(ProtectedPaths.NAME));
+        } else {
+            patch.putNull(ProtectedPaths.NAME);
         }
         api.patch("/api/v1/config/applications/" + encoded, patch);
         context.out().println(name + " is changed in the shared configuration");
@@ -160,7 +183,7 @@ public final class ApplicationCommands {
                 .map(key -> key + " in the labels or the file of " + name
                         + (replaced.contains(key)
                                 ? " no longer applies; --unset " + QuotedText.forShell(key) + " returns to it"
-                                : " applies again"))
+                                : patch.hasNonNull(key) ? " applies as well" : " applies again"))
                 .toList());
         return true;
     }

@@ -5,9 +5,11 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.EverydayKey;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,17 +70,32 @@ final class KeyChanges {
         String key = everyday.name();
         ObjectNode owner = filterFor(key).orElse(keys);
         if (everyday.key().type() instanceof ListType<?>) {
-            Stream<String> added = values.stream()
-                    .flatMap(value -> Stream.of(value.split(",", -1)))
-                    .map(String::strip);
             List<String> all =
-                    Stream.concat(texts(owner.path(key)), added).distinct().toList();
+                    Stream.concat(texts(owner.path(key)), elements(values)).distinct().toList();
             all.forEach(owner.putArray(key)::add);
         } else if (everyday.flag().argument().isEmpty()) {
             owner.put(key, true);
         } else {
             owner.put(key, values.get(0));
         }
+    }
+
+    /** Returns the elements in the values of a repeatable option, each of which may be a comma-separated list. */
+    static Stream<String> elements(List<String> values) {
+        return values.stream().flatMap(value -> Stream.of(value.split(",", -1))).map(String::strip);
+    }
+
+    /** Returns which of {@code password}, {@code login} and {@code allow} are set. */
+    List<String> accessKeys() {
+        return EverydayAccess.KEYS.stream().filter(keys::has).toList();
+    }
+
+    List<String> protectedPaths() {
+        return ProtectedPaths.in(keys);
+    }
+
+    void setProtectedPaths(List<String> paths) {
+        paths.forEach(keys.putArray(ProtectedPaths.NAME)::add);
     }
 
     /** Returns the elements of a list. For {@code password} and {@code header}, returns only the names. */

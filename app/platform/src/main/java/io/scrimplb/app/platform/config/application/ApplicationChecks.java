@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.config.settings.ConditionSchema;
 import io.scrimplb.app.platform.config.settings.ErrorPageSchema;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.RolloutSchema;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.TimeoutSchema;
@@ -153,6 +154,10 @@ public final class ApplicationChecks {
                     "has more than " + MAX_COMPATIBLE_WITH + " entries; use ranges such as 2.x");
         }
         checkSettings(application, SettingsSchema.OWN_FILTERS);
+        if (application.has(ProtectedPaths.KEY) && problems.isEmpty()) {
+            ProtectedPaths.unreachable(application.need(ApplicationSchema.PATHS), SettingsSchema.toLayer(application))
+                    .ifPresent(fault -> problems.add(application, ProtectedPaths.KEY, fault));
+        }
         application.find(ApplicationSchema.BACKEND_TLS).ifPresent(options -> {
             if (options.has(ApplicationSchema.CA) && options.is(ApplicationSchema.INSECURE, Boolean::booleanValue)) {
                 problems.add(

@@ -154,9 +154,17 @@ public final class ApplicationDefaults {
                         override.withoutRemoved(application.options().settings()), override);
     }
 
-    /** Returns whether an override tries to replace an application's last protection by nothing. */
+    /** Returns whether an override tries to take protection from a path of an application, and so replaces nothing. */
     public boolean hasVoidReplacement(Application application) {
         return !override(application).equals(override(application.name()));
+    }
+
+    /** Describes a path that an application's override protects, but that the application does not serve. */
+    public Optional<String> unreachableProtectedPath(Application application) {
+        SettingsLayer others =
+                own(application).withFilters(filter -> ProtectedPaths.of(filter).isEmpty());
+        return ProtectedPaths.unreachable(
+                application.paths(), overrideSettings(application.name()).over(others));
     }
 
     /** Returns whether two password checks would apply to one request for an application. */
@@ -212,6 +220,7 @@ public final class ApplicationDefaults {
         SchemaReader reader = new SchemaReader(new ProblemList(), (key, siblings) -> key.type());
         List<Key<?>> keys = new ArrayList<>(SettingsSchema.MERGED);
         FilterSchema.EVERYDAY.forEach(everyday -> keys.remove(everyday.key()));
+        keys.remove(ProtectedPaths.KEY);
         SettingsLayer others =
                 all.withFilters(filter -> EverydaySchema.describe(filter).isEmpty());
         reader.read(new ObjectType(true, keys), others.written(), "");

@@ -188,14 +188,16 @@ public final class AuthSchema {
         return filters;
     }
 
-    /** Returns an unconditional {@code auth} filter with the keys of two others, of which {@code upper} wins. */
+    /** Returns the {@code auth} filter {@code upper}, completed with the keys of {@code lower}. */
     static SettingsLayer.Filter merged(SettingsLayer.Filter lower, SettingsLayer.Filter upper) {
         Map<String, ConfigNode.Entry> keys = new LinkedHashMap<>();
         for (SettingsLayer.Filter filter : List.of(lower, upper)) {
             keys.putAll(filter.written().find(AUTH, Mapping.class).orElseThrow().entries());
         }
         ValueOrigin origin = upper.written().origin();
-        Mapping entry = Mapping.of(origin, Map.of(AUTH.name(), new Mapping(origin, keys)));
+        Map<String, ConfigNode.Entry> withCondition = new LinkedHashMap<>(upper.written().entries());
+        withCondition.put(AUTH.name(), new ConfigNode.Entry(origin, new Mapping(origin, keys)));
+        Mapping entry = new Mapping(origin, withCondition);
         Mapping settings =
                 Mapping.of(origin, Map.of(SettingsLayer.FILTERS, new ConfigNode.Sequence(origin, List.of(entry))));
         return SettingsSchema.toLayer(settings).entries().get(0).get(0);

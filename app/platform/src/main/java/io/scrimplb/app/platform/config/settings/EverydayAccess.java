@@ -16,20 +16,29 @@ import java.util.TreeMap;
 
 /**
  * An application's {@code password}, {@code login} and {@code allow}, as the console and {@code scrimp add} edit them.
- * Contains password hashes.
+ * Each object also has the {@link ProtectedPaths} of its keys, and omits keys that protect other paths. Contains
+ * password hashes.
  *
  * @param defined the values in the application's definition
+ * @param overriding the values in the operator's override
  * @param inForce the values after the operator's override has been applied
  * @param replaced the keys of the definition that the override replaces
  * @param complete whether {@code inForce} has all access filters of the definition and the override
  */
-public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String> replaced, boolean complete) {
+public record EverydayAccess(ObjectNode defined, ObjectNode overriding, ObjectNode inForce, List<String> replaced, boolean complete) {
     public static final List<String> KEYS = List.of("password", "login", "allow");
 
     static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
         ObjectNode defined = keys(definition);
         ObjectNode inForce = defined.deepCopy().remove(override.replaced());
-        keys(override.layer()).forEachEntry((key, value) -> {
+        ObjectNode overriding = keys(override.layer());
+        Set<String> paths = Set.copyOf(ProtectedPaths.in(defined));
+        boolean protectsOtherPaths = filtersWithKey(override.layer()).stream()
+                .anyMatch(filter -> !paths.equals(Set.copyOf(ProtectedPaths.of(filter))));
+        if (protectsOtherPaths || !hasKey(inForce)) {
+            inForce.removeAll();
+        }
+        overriding.forEachEntry((key, value) -> {
             if (key.equals("password") && inForce.get(key) instanceof ArrayNode users) {
                 // Two lists of users are an error, which saving them as one list corrects.
                 value.forEach(line ->
@@ -42,13 +51,28 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
                 definition.withFilters(filter -> !override.replaced().contains(keyOf(filter)));
         Set<String> filters = new HashSet<>(kept.accessHashes());
         filters.addAll(override.layer().accessHashes());
-        return new EverydayAccess(defined, inForce, override.replaced(), filters.size() <= inForce.size());
+        boolean complete = filters.size() <= KEYS.stream().filter(inForce::has).count();
+        return new EverydayAccess(defined, overriding, inForce, override.replaced(), complete);
+    }
+
+    /** Returns whether an application's keys include a password, a login or an allow list. */
+    public static boolean hasKey(JsonNode keys) {
+        return KEYS.stream().anyMatch(keys::has);
+    }
+
+    public static boolean haveSamePaths(JsonNode first, JsonNode second) {
+        return Set.copyOf(ProtectedPaths.in(first)).equals(Set.copyOf(ProtectedPaths.in(second)));
+    }
+
+    /** Returns the keys of the override. If it has none yet, it begins with the paths of the definition. */
+    public ObjectNode overridingWithPaths() {
+        return hasKey(overriding) ? overriding : inForce.deepCopy().retain(ProtectedPaths.NAME);
     }
 
     /** Returns whether a change of the definition alone might not take effect as intended. */
     @JsonIgnore
     public boolean isOverridden() {
-        return !replaced.isEmpty() || !inForce.path("password").equals(defined.path("password"));
+        return !replaced.isEmpty() || (overriding.has("password") && !overriding.get("password").equals(defined.get("password")));
     }
 
     /**
@@ -107,11 +131,12 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
         return line.asText().split(":", 2)[0];
     }
 
-    /** Returns the key that can stand for a filter, or an empty string. A filter with a condition has none. */
+    /** Returns the key that can stand for a filter, or an empty string. The only condition that a key can have is {@link ProtectedPaths}. */
     static String keyOf(SettingsLayer.Filter filter) {
         JsonNode entry = ConfigJson.toJson(filter.written());
         JsonNode auth = entry.path("auth");
-        if (entry.size() > 1 || auth.has("client-ca")) {
+        boolean hasOtherCondition = entry.size() > (ProtectedPaths.of(filter).isEmpty() ? 1 : 2);
+        if (hasOtherCondition || auth.has("client-ca")) {
             return "";
         }
         if (auth.isObject()) {
@@ -120,17 +145,27 @@ public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String
         return entry.has("allow") ? "allow" : "";
     }
 
+    static List<SettingsLayer.Filter> filtersWithKey(SettingsLayer layer) {
+        return layer.entries().stream()
+                .flatMap(List::stream)
+                .filter(filter -> !keyOf(filter).isEmpty())
+                .toList();
+    }
+
     /** Omits a key for which there are several filters, because a client has to pass each of them. */
     private static ObjectNode keys(SettingsLayer layer) {
         ObjectNode keys = Json.object();
+        List<SettingsLayer.Filter> filters = filtersWithKey(layer);
+        List<String> paths = filters.isEmpty() ? List.of() : ProtectedPaths.of(filters.get(0));
         for (String key : KEYS) {
-            JsonNode entries = ConfigJson.toJson(
-                            layer.withFilters(filter -> keyOf(filter).equals(key))
-                                    .written())
-                    .path(SettingsLayer.FILTERS);
-            if (entries.size() == 1) {
-                keys.set(key, value(entries.get(0)));
+            List<SettingsLayer.Filter> ofKey =
+                    filters.stream().filter(filter -> keyOf(filter).equals(key)).toList();
+            if (ofKey.size() == 1 && ProtectedPaths.of(ofKey.get(0)).equals(paths)) {
+                keys.set(key, value(ConfigJson.toJson(ofKey.get(0).written())));
             }
+        }
+        if (!keys.isEmpty() && !paths.isEmpty()) {
+            paths.forEach(keys.putArray(ProtectedPaths.NAME)::add);
         }
         return keys;
     }

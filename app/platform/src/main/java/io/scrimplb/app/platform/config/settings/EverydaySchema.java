@@ -127,7 +127,7 @@ public final class EverydaySchema {
                     .filter(url -> respond.size() == 2 && respond.path("status").asInt() == PERMANENT_REDIRECT));
 
     private static final List<String> LISTED_FIRST =
-            List.of("password", "login", "allow", "header", "strip-prefix", "redirect");
+            List.of("password", "login", "allow", ProtectedPaths.NAME, "header", "strip-prefix", "redirect");
 
     /** The order of the everyday keys in the reference page and in {@code --help}. */
     static final Comparator<Key<?>> LISTED = Comparator.comparingInt(
@@ -175,6 +175,7 @@ public final class EverydaySchema {
         if (owner.has(USERS) && owner.has(LOGIN.key())) {
             problems.add(owner, LOGIN.key(), "cannot be set together with password; remove one of the two");
         }
+        ProtectedPaths.check(owner, problems);
         expand(owner, LOGIN, problems);
     }
 
@@ -207,6 +208,7 @@ public final class EverydaySchema {
         String path = everyday.isFilterKey() ? owner.path() : owner.path(key);
         return Optional.of(everyday.toEntry().apply(owner))
                 .filter(entry -> !entry.entries().isEmpty())
+                .map(entry -> EverydayAccess.KEYS.contains(key.name()) ? ProtectedPaths.limit(entry, owner) : entry)
                 .flatMap(entry -> new SchemaReader(problems, (inner, siblings) -> inner.type())
                         .read((ObjectType) FilterSchema.FILTERS.element(), entry, path));
     }
@@ -234,7 +236,15 @@ public final class EverydaySchema {
 
     /** Describes a filter as the everyday setting that is equivalent to it, if there is one. Secrets are masked. */
     static Optional<EffectiveValue> describe(SettingsLayer.Filter filter) {
-        return describe(ConfigJson.toJson(filter.written()), filter.written().origin());
+        List<String> paths = ProtectedPaths.of(filter);
+        if (paths.isEmpty()) {
+            return describe(ConfigJson.toJson(filter.written()), filter.written().origin());
+        }
+        String limit = " (only for " + String.join(", ", paths) + ")";
+        return describe(
+                        ConfigJson.toJson(filter.written().without(ConditionSchema.WHEN.name())),
+                        filter.written().origin())
+                .map(value -> new EffectiveValue(value.path(), value.text() + limit, value.origin()));
     }
 
     /** Masks all of a secret everyday setting. An operator sees a part of it, such as the values of most headers. */

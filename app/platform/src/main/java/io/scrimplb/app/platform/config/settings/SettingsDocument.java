@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * An operator's settings for one application or for all applications.
@@ -92,16 +91,29 @@ public record SettingsDocument(
 
     /**
      * Returns this document as it applies to a definition. It replaces nothing if no password, login or allow list would
-     * remain, because it would then also cancel a password that the definition gets later.
+     * remain, because it would then also cancel a password that the definition gets later. Nor does it if a path would
+     * lose protection: the document's {@link ProtectedPaths} limit only its own keys.
      */
     SettingsDocument applyingTo(SettingsLayer definition) {
-        boolean leavesProtection = replaced.isEmpty()
-                || Stream.concat(
-                                layer.entries().stream(),
-                                definition.withFilters(filter -> !isReplaced(filter)).entries().stream())
-                        .flatMap(List::stream)
-                        .anyMatch(filter -> !EverydayAccess.keyOf(filter).isEmpty());
+        if (replaced.isEmpty()) {
+            return this;
+        }
+        List<SettingsLayer.Filter> remaining = new ArrayList<>(EverydayAccess.filtersWithKey(layer));
+        remaining.addAll(EverydayAccess.filtersWithKey(definition.withFilters(filter -> !isReplaced(filter))));
+        boolean leavesProtection = !remaining.isEmpty()
+                && EverydayAccess.filtersWithKey(definition).stream()
+                        .filter(this::isReplaced)
+                        .allMatch(old -> hasSuccessor(old, remaining));
         return leavesProtection ? this : new SettingsDocument(layer, removedFilters, List.of(), Map.of(), complete);
+    }
+
+    /** Returns whether the paths of a replaced filter stay protected, by its own kind of filter if one remains. */
+    private static boolean hasSuccessor(SettingsLayer.Filter old, List<SettingsLayer.Filter> remaining) {
+        List<SettingsLayer.Filter> ofKind = remaining.stream()
+                .filter(filter -> filter.kind().equals(old.kind()))
+                .toList();
+        return (ofKind.isEmpty() ? remaining : ofKind)
+                .stream().anyMatch(filter -> ProtectedPaths.cover(ProtectedPaths.of(filter), ProtectedPaths.of(old)));
     }
 
     /** Returns {@code lower} without the filters that this document removes. */

@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -230,9 +231,13 @@ public final class SettingsSchema {
             Setting.of(FILTERS, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
 
+    private static final Setting<?> PROTECTED_PATHS =
+            Setting.additive(ProtectedPaths.KEY, Set.of(Trait.PROTECTIVE, Trait.NEEDS_HTTP, Trait.NO_DEFAULT));
+
     private static final List<Setting<?>> ALL = Stream.concat(
-                    FilterSchema.KINDS.stream()
-                            .flatMap(kind -> kind.settings().stream())
+                    Stream.concat(
+                                    FilterSchema.KINDS.stream().flatMap(kind -> kind.settings().stream()),
+                                    Stream.of(PROTECTED_PATHS))
                             .sorted(Comparator.comparing(Setting::key, EverydaySchema.LISTED)),
                     SETTINGS.stream())
             .toList();
@@ -275,6 +280,7 @@ public final class SettingsSchema {
                                     entry.value(), setting.valueIn(values).orElseThrow())));
         }
         parsed.remove(FILTERS.name());
+        parsed.remove(ProtectedPaths.NAME);
         FilterSchema.EVERYDAY.forEach(key -> parsed.remove(key.name()));
         return new SettingsLayer(
                 parsed,

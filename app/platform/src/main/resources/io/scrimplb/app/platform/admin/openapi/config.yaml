@@ -188,17 +188,18 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/Application"}
     get:
-      summary: The password, login and allow keys of an application, with hashes. Only for operators
+      summary: The password, login, allow and protected-paths keys of an application, with hashes. Only for operators
       responses:
         "200":
-          description: The keys, without filters that have conditions and without the defaults for all applications
+          description: The keys, without filters that have other conditions and without the defaults for all applications
           content:
             application/json:
               schema:
                 type: object
-                required: [defined, in-force, replaced, complete]
+                required: [defined, overriding, in-force, replaced, complete]
                 properties:
                   defined: {type: object, description: The keys in the application's definition}
+                  overriding: {type: object, description: The keys in the document applications/NAME}
                   in-force: {type: object, description: The keys after the document applications/NAME is applied}
                   replaced: {type: array, items: {type: string}, description: The keys that the document replaces}
                   complete: {type: boolean, description: "Whether in-force has all of the protection. It lacks a second allow list, for example"}
