@@ -52,7 +52,10 @@ declare namespace Api {
   type Change = Partial<Json<Responses['Change']> & Pick<Described<'POST', 'local-applications'>, 'notes'>>;
 
   /** The keys that protect an application: as its definition sets them, and as they are in force. */
-  type Access = With<Get<'effective-config/{application}/access'>, { defined: Keys; overriding: Keys; 'in-force': Keys }>;
+  type Access = With<
+    Get<'effective-config/{application}/access'>,
+    { defined: Keys; overriding: Keys; 'in-force': Keys }
+  >;
 
   /** The keys of an application's configuration that the console uses. The description leaves them open. */
   interface Keys {
@@ -74,6 +77,7 @@ declare namespace Api {
     password?: string | string[];
     paths?: string | string[];
     port?: number | string;
+    'protected-paths'?: string | string[];
     protocol?: string;
     redirect?: string;
     replace?: string[];

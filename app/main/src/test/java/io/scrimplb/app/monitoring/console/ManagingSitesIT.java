@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
@@ -182,6 +183,132 @@ class ManagingSitesIT {
         browser.awaitText("#settings", "127.0.0.0/8");
         awaitStatus("second", 401);
         assertThat(machine.response("second", "/", ANNA)).startsWith("HTTP/1.1 200");
+    }
+
+    @Test
+    void everyListKeepsItsEntriesWhenItIsCopiedOrSaved() throws Exception {
+        String groups = "[\"Family Admins\",\"cn=staff,dc=example\",\"the \\\"best\\\"\"]";
+        String paths = "[\"/a,b\",\"/c\"]";
+        machine.add("family");
+        machine.send(
+                "PATCH",
+                "config/static-backends/family",
+                "{\"login\": {\"name\": \"sso\", \"groups\": %s}, \"paths\": %s}".formatted(groups, paths));
+        machine.add("cousins");
+
+        go("apps/family/edit");
+        browser.type("[name=allow]", "127.0.0.0/8 ::1");
+        browser.press("Save");
+        browser.awaitText("#settings", "::1");
+        assertThat(list("family", "/login/groups")).isEqualTo(groups);
+        assertThat(list("family", "/paths")).isEqualTo(paths);
+        assertThat(list("family", "/allow")).isEqualTo("[\"127.0.0.0/8\",\"::1\"]");
+
+        go("apps/cousins/edit");
+        browser.press("Copy from");
+        browser.click("[name=source] [value=family]");
+        browser.press("Copy");
+        browser.press("Save");
+        browser.awaitText("#settings", "::1");
+        assertThat(list("cousins", "/login/groups")).isEqualTo(groups);
+
+        go("apps/cousins/edit");
+        browser.type("[name=groups]", "Old Friends, staff");
+        browser.press("Save");
+        browser.awaitText("#settings", "Old Friends");
+        assertThat(list("cousins", "/login/groups")).isEqualTo("[\"Old Friends\",\"staff\"]");
+    }
+
+    private static String list(String application, String pointer) throws Exception {
+        return new ObjectMapper()
+                .readTree(machine.send("GET", "config/static-backends/" + application, ""))
+                .at(pointer)
+                .toString();
+    }
+
+    @Test
+    void protectionIsLimitedToAPathAndCopiedWithThatLimit() throws Exception {
+        addProtected("blog");
+        go("apps/blog/edit");
+        browser.type("[name=protectedPaths]", "admin");
+        browser.picture("protected-paths");
+        browser.press("Save");
+        awaitStatus("blog", 200);
+        assertThat(machine.request("blog", "/ADMIN")).isEqualTo(401);
+        go("");
+        browser.awaitText("#applications", "Password (in part)");
+
+        go("add");
+        browser.type("[name=domains]", "diary.test");
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", Integer.toString(machine.application()));
+        browser.press("Copy from");
+        browser.click("[name=source] [value=blog]");
+        browser.press("Copy");
+        browser.press("Add application");
+        awaitStatus("diary", 200);
+        assertThat(machine.request("diary", "/admin")).isEqualTo(401);
+
+        browser.press("Edit");
+        browser.click("[name=login][value=none]");
+        browser.type("[name=allow]", Keys.DELETE.toString());
+        browser.press("Save");
+        await().atMost(PATIENCE).until(() -> machine.request("diary", "/admin") == 200);
+    }
+
+    @Test
+    void theProtectedPathsOfALabelAreKeptAndExtendedButNotNarrowed() throws Exception {
+        engine.run(ScriptedEngine.container(
+                "vault",
+                "127.0.0.1",
+                machine.application(),
+                "scrimp.domains=vault.test",
+                "scrimp.password=" + USER,
+                "scrimp.protected-paths=/admin"));
+        awaitStatus("vault", 200);
+
+        go("apps/vault/edit");
+        browser.type("[name=protectedPaths]", "/other");
+        browser.press("Save");
+        browser.awaitText("form", "only there");
+
+        browser.type("[name=protectedPaths]", "/admin, /other");
+        browser.press("Save");
+        browser.awaitText("#settings", "/other");
+        assertThat(machine.request("vault", "/")).isEqualTo(200);
+        assertThat(machine.request("vault", "/other")).isEqualTo(401);
+        assertThat(machine.response("vault", "/admin", ANNA)).startsWith("HTTP/1.1 200");
+
+        go("apps/vault/edit");
+        browser.type("[name=protectedPaths]", "/admin");
+        browser.type("[name=allow]", "10.0.0.1");
+        browser.press("Save");
+        browser.awaitText("#settings", "10.0.0.1");
+        assertThat(machine.request("vault", "/other")).isEqualTo(200);
+        assertThat(machine.request("vault", "/admin")).isIn(401, 403);
+        assertThat(machine.send("GET", "config/applications/vault", "")).doesNotContain("anna", "replace");
+    }
+
+    @Test
+    void aPathBelowAProtectedSiteIsOfferedItsProtection() throws Exception {
+        addProtected("wiki");
+        go("add");
+        browser.type("[name=domains]", "wiki.test");
+        browser.type("[name=name]", "wiki-api");
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", Integer.toString(machine.application()));
+        browser.click("#more summary");
+        browser.type("[name=path]", "/api");
+
+        browser.awaitText("form", "does not get the protection of wiki");
+        browser.picture("path-below-protected-site");
+        browser.press("Use the same protection");
+        browser.awaitText("#yaml", "anna");
+        assertThat(browser.text("form")).doesNotContain("does not get");
+        browser.press("Add application");
+
+        browser.awaitText("#settings", "127.0.0.0/8");
+        assertThat(machine.request("wiki", "/api")).isEqualTo(401);
     }
 
     @Test

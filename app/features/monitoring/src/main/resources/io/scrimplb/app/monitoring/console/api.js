@@ -131,6 +131,9 @@ export const applicationPath = name => `applications/${encodeURIComponent(name)}
 /** @type {(name: string) => `local-applications/${string}`} */
 export const filePath = name => `local-applications/${encodeURIComponent(name)}`;
 
+/** @param {string} name */
+export const readAccess = name => read(`effective-config/${encodeURIComponent(name)}/access`);
+
 /**
  * The file of an application of this machine; null if it is defined in another way.
  *

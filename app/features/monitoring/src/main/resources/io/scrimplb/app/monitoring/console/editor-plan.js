@@ -135,8 +135,10 @@ function fileStep(values, start, hashOf) {
   const step = body => ({ method: 'POST', path: 'local-applications', body });
   if (!start.file)
     return step({
-      application: flagOf(values),
+      // The flag would split a path at a comma.
+      application: flagOf({ ...values, path: '' }),
       settings: {
+        paths: routeOf(values).paths,
         container: routeOf(values).container,
         'backend-tls': routeOf(values)['backend-tls'],
         ...settingsOf(values, {}, hashOf),

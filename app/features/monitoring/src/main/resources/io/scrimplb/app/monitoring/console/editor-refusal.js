@@ -17,6 +17,7 @@ const FIELDS = {
   'login.name': 'service',
   'login.emails': 'emails',
   'login.groups': 'groups',
+  'protected-paths': 'protectedPaths',
   header: 'header-name',
   'health.path': 'checkPath',
   'health.interval': 'checkInterval',

@@ -1,17 +1,39 @@
 // The fields of the editor for the everyday settings: who may use an application, its headers and its health check.
-import { read, withQuery } from './api.js';
+import { applicationPath, find, read, readAccess, withQuery } from './api.js';
 import { ask } from './changes.js';
 import { PROTECTION, titleOf } from './facts.js';
 import { list } from './format.js';
-import { ACCESS_KEYS, settingFields, speaksHttp } from './settings.js';
-import { Check, Field, html, notifyFailure, Select, Shared, Switch, useContext } from './ui.js';
+import {
+  ACCESS_KEYS,
+  domainsOf,
+  isBelow,
+  pathsOf,
+  protectedPathsOf,
+  protectsHttp,
+  settingFields,
+  speaksHttp,
+} from './settings.js';
+import {
+  Check,
+  Field,
+  html,
+  notify,
+  notifyFailure,
+  Select,
+  Shared,
+  Switch,
+  useContext,
+  useEffect,
+  useState,
+} from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Start } from './editor-plan.js' */
-/** @import { Header, User } from './settings.js' */
+/** @import { Header, User, Values } from './settings.js' */
 /** @import { Bind, Binding } from './ui.js' */
 
 const MOST_ROWS = 100; // in one answer of /overview
+export const TYPING = 350; // ms without a key before the form sends what was typed
 
 /**
  * @template Row
@@ -61,7 +83,7 @@ function Login({ values, field }) {
       required ...${field('service')} />
     <div class="row">
       <${Field} label="Email addresses (optional)" placeholder="anna@example.com, @example.org" ...${field('emails')} />
-      <${Field} label="Groups (optional)" placeholder="staff" ...${field('groups')} />
+      <${Field} label="Groups (optional)" placeholder="staff, Family Admins" ...${field('groups')} />
     </div>`;
   return { none: null, password: users, service }[values.login];
 }
@@ -94,12 +116,40 @@ async function protectedApplications() {
 }
 
 /**
- * Asks for another application, and fills the fields with its users and networks. What it lacks stays as it is.
+ * Fills the fields with the users, networks and protected paths of another application. What it lacks stays as it is.
  *
  * @param {Pick<SectionProps, 'values' | 'set'>} form
+ * @param {Api.Application} source
+ * @param {boolean} [withPaths] false to protect all paths, whichever ones the source protects
+ * @returns {Promise<string | null>} what was not copied
  */
-async function copyAccess({ values, set }) {
-  const sources = (await protectedApplications()).filter(({ name }) => name !== values.name);
+async function copyAccess({ values, set }, { name, protection }, withPaths = true) {
+  const { 'in-force': keys, complete } = await readAccess(name);
+  const { login, users, service, emails, groups, allow, protectedPaths } = settingFields(keys);
+  const hasLogin = login !== 'none';
+  const fits = hasLogin ? speaksHttp(values) && !(keys.password && keys.login) : allow;
+  // A part of the protection would admit more clients than the source does.
+  if (!complete || !fits) {
+    throw new Error(
+      `Not copied: the protection of ${name} does not fit this form. Enter the users or networks yourself.`,
+    );
+  }
+  // The paths apply to all fields, so those of the source must not limit a field that stays.
+  const keepsField = (!hasLogin && values.login !== 'none') || (!allow && values.allow);
+  const limits = withPaths && (!keepsField || protectedPaths === values.protectedPaths);
+  set({
+    ...(hasLogin && { login, users, service, emails, groups }),
+    ...(allow && { allow }),
+    protectedPaths: limits ? protectedPaths : '',
+  });
+  const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
+  const others = protection?.filter(kind => !copied.includes(kind));
+  return others?.length ? `Not copied: ${list(others.map(kind => PROTECTION[kind].toLowerCase()))}` : null;
+}
+
+/** @param {Pick<SectionProps, 'values' | 'set'>} form */
+async function askForSource(form) {
+  const sources = (await protectedApplications()).filter(({ name }) => name !== form.values.name);
   if (!sources.length) throw new Error('No other application has users or networks yet.');
   const options = sources.map(application => [application.name, titleOf(application)]);
   ask({
@@ -108,30 +158,98 @@ async function copyAccess({ values, set }) {
     initial: { source: sources[0].name },
     fields: field => html`<${Select} label="From" options=${options} ...${field('source')} />`,
     action: 'Copy',
-    async act({ source }) {
-      const { 'in-force': keys, complete } = await read(`effective-config/${encodeURIComponent(source)}/access`);
-      const { login, users, service, emails, groups, allow } = settingFields(keys);
-      const hasLogin = login !== 'none';
-      const fits = hasLogin ? speaksHttp(values) && !(keys.password && keys.login) : allow;
-      // A part of the protection would admit more clients than the source does.
-      if (!complete || !fits) {
-        throw new Error(
-          `Not copied: the protection of ${source} does not fit this form. Enter the users or networks yourself.`,
-        );
-      }
-      set({ ...(hasLogin && { login, users, service, emails, groups }), ...(allow && { allow }) });
-      const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
-      const others = sources.find(({ name }) => name === source)?.protection?.filter(kind => !copied.includes(kind));
-      return others?.length ? `Not copied: ${list(others.map(kind => PROTECTION[kind].toLowerCase()))}` : null;
-    },
+    act: ({ source }) => copyAccess(form, sources.find(({ name }) => name === source) ?? sources[0]),
   });
+}
+
+/**
+ * Returns the domains of the form with each of their paths, other than the root. A domain may be typed with a path.
+ *
+ * @param {Values} values
+ */
+function routesWithPath(values) {
+  const domains = domainsOf(values);
+  return (domains.length ? domains : ['*'])
+    .flatMap(domain => {
+      const [, host = '', ownPath] = domain.match(/^([^/]*)(.*)/) ?? [];
+      return (ownPath ? [ownPath] : pathsOf(values)).map(path => ({ host: host.toLowerCase(), path }));
+    })
+    .filter(({ path }) => path !== '/');
+}
+
+/**
+ * Whether an application has protection of its own that applies to a path, or to something below that path.
+ *
+ * @param {Api.Application} application
+ * @param {string} path
+ */
+async function protectsPath({ name, protection = [], partly = [] }, path) {
+  const kinds = protection.filter(kind => kind !== 'deny' && kind !== 'rate-limit');
+  if (!kinds.length) return false;
+  const { 'in-force': keys, complete } = await readAccess(name);
+  const hasKey = ACCESS_KEYS.some(key => keys[key]);
+  return (
+    (hasKey && protectedPathsOf(keys).some(prefix => isBelow(path, prefix) || isBelow(prefix, path))) ||
+    (!complete && kinds.some(kind => !partly.includes(kind)))
+  );
+}
+
+/**
+ * Finds the first path of the form whose requests would otherwise go to a protected application.
+ *
+ * @param {Values} values
+ * @returns {Promise<{ url: string, site: Api.Application } | null>}
+ */
+async function protectedSiteAbove(values) {
+  const { routes } = await read('routes');
+  const others = routes
+    .filter(route => route.application !== values.name)
+    .map(({ application, host = '*', path = '/' }) => ({ application, host, path }))
+    .sort((a, b) => b.host.replace('*', '').length - a.host.replace('*', '').length || b.path.length - a.path.length);
+  for (const { host, path } of routesWithPath(values)) {
+    const above = others.find(
+      route =>
+        (route.host === host || (route.host.startsWith('*') && host.endsWith(route.host.slice(1)))) &&
+        isBelow(path, route.path),
+    );
+    const site = above && (await find(applicationPath(above.application)));
+    if (site && (await protectsPath(site, path))) return { url: host + path, site };
+  }
+  return null;
+}
+
+/**
+ * Proposes the protection of a site for an open path below it.
+ *
+ * @param {SectionProps} props
+ */
+export function OpenPathNote({ values, set, start }) {
+  const [above, setAbove] = useState(/** @type {Awaited<ReturnType<typeof protectedSiteAbove>>} */ (null));
+  const isMoved = values.domains !== start.values.domains || values.path !== start.values.path;
+  const isOpen = speaksHttp(values) && values.place !== 'redirect' && !protectsHttp(values);
+  const applies = isMoved && isOpen && routesWithPath(values).length > 0;
+  useEffect(() => {
+    if (!applies) return undefined;
+    let isCurrent = true;
+    const lookUp = () => protectedSiteAbove(values).then(found => isCurrent && setAbove(found), notifyFailure);
+    const timer = setTimeout(lookUp, TYPING);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [applies, values.domains, values.path]);
+  if (!applies || !above) return null;
+  const copy = () => copyAccess({ values, set }, above.site, false).then(rest => rest && notify(rest), notifyFailure);
+  return html`
+    <p class="caution" role="status">${above.url} does not get the protection of ${above.site.name}.${' '}
+      <button type="button" class="link" onClick=${copy}>Use the same protection</button></p>`;
 }
 
 /** @param {SectionProps} props */
 export function Access({ values, field, set, start }) {
   const inherited = inheritedProtection(start);
   // The keys that the application's own definition sets, if the form does not write to that definition.
-  const defined = Object.keys(start.access?.defined ?? {});
+  const defined = ACCESS_KEYS.filter(key => start.access?.defined[key]);
   const inheritedNote = html`<p class="dim">It also remains protected by other settings: ${list(inherited)}.</p>`;
   const definedNote = html`
     <p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later
@@ -143,9 +261,12 @@ export function Access({ values, field, set, start }) {
       <${Login} values=${values} field=${field} />
     </div>`;
   const copy = html`
-    <button type="button" class="link corner" onClick=${() => copyAccess({ values, set }).catch(notifyFailure)}>
+    <button type="button" class="link corner" onClick=${() => askForSource({ values, set }).catch(notifyFailure)}>
       Copy from another application…
     </button>`;
+  const paths = html`
+    <${Field} label="Protect only these paths (optional)" placeholder="such as /admin" ...${field('protectedPaths')}
+      hint=${values.protectedPaths && 'The login and networks above do not apply to other paths.'} />`;
   return html`
     <fieldset><legend>Protection</legend>
       ${useContext(Shared).site.totals.applications > (start.document ? 1 : 0) && copy}
@@ -156,6 +277,7 @@ export function Access({ values, field, set, start }) {
         <${Field} label="Only from these networks (optional)" placeholder="such as 192.168.1.0/24"
           ...${field('allow')} />
       </div>
+      ${protectsHttp(values) && paths}
     </fieldset>`;
 }
 

@@ -5,7 +5,7 @@ import { Command } from './editor-command.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { atFields } from './editor-refusal.js';
 import { FixedRoute, Https, PathAndPort, RouteFields } from './editor-route.js';
-import { Access, Health, ResponseHeaders } from './editor-settings.js';
+import { Access, Health, OpenPathNote, ResponseHeaders, TYPING } from './editor-settings.js';
 import { quoted, yaml } from './format.js';
 import { useInvitationHost } from './machines.js';
 import {
@@ -52,8 +52,6 @@ import {
  * @property {(changes: Partial<Values>) => void} set changes several fields
  * @property {Start} start
  */
-
-const TYPING = 350; // ms without a key before a password is hashed
 
 /**
  * Asks before a protocol that has no logins is saved.
@@ -180,6 +178,7 @@ function Form({ start, onPrepared }) {
           <${EquivalentYaml} values=${values} start=${start} hashes=${hashes} />
         </div>
       </details>
+      <${OpenPathNote} ...${section} />
       <${Refusal} error=${failure} />
       <div class="buttons">
         <button class="main" disabled=${!ready}>${busy ? 'Saving…' : action}</button>

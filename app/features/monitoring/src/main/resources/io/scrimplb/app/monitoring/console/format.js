@@ -126,8 +126,34 @@ export const list = names =>
 /** @param {string} text */
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** @param {string} text */
-export const words = text => text.split(/[\s,]+/).filter(Boolean);
+/** @param {string} entry */
+const unquoted = entry => (/^".*"$/.test(entry) ? entry.slice(1, -1).replaceAll('""', '"') : entry);
+
+/**
+ * The entries of a field, which commas or spaces separate. An entry in double quotes may contain both.
+ *
+ * @param {string} text
+ */
+export const words = text => (text.match(/"(?:""|[^"])*"|[^\s,]+/g) ?? []).map(unquoted);
+
+/**
+ * Like words, for names such as Family Admins, which only commas separate.
+ *
+ * @param {string} text
+ */
+export const phrases = text => (text.match(/"(?:""|[^"])*"|[^\s,](?:[^,]*[^\s,])?/g) ?? []).map(unquoted);
+
+/**
+ * A list as the text of a field, from which split returns the same entries.
+ *
+ * @param {string[]} entries
+ * @param {(text: string) => string[]} [split]
+ */
+export const joined = (entries, split = words) =>
+  entries
+    .map(String)
+    .map(entry => (split(entry)[0] === entry && !entry.includes('"') ? entry : `"${entry.replaceAll('"', '""')}"`))
+    .join(', ');
 
 /**
  * A line of the API as a sentence. A name at its start keeps its case.

@@ -1,6 +1,6 @@
 // Converts between the fields of the editor and the configuration of an application. What the editor has no field for
 // stays as it is.
-import { words } from './format.js';
+import { joined, phrases, words } from './format.js';
 import { html } from './ui.js';
 
 /**
@@ -34,6 +34,7 @@ export const BLANK = {
   emails: '',
   groups: '',
   allow: '',
+  protectedPaths: '',
   headers: /** @type {Header[]} */ ([]),
   check: false,
   checkPath: '',
@@ -106,7 +107,7 @@ export const Terms = () => html`
  *
  * @param {string | string[] | undefined} value
  */
-const listOf = value => (value == null ? [] : [value].flat());
+export const listOf = value => (value == null ? [] : [value].flat());
 
 /** @param {string[]} values */
 const orNothing = values => (values.length ? values : undefined);
@@ -124,7 +125,7 @@ const pairOf = text => text.split(/:\s*(.*)/, 2);
  * @param {Api.Keys} [keys]
  * @returns {Partial<Values>}
  */
-export function settingFields({ password, login, allow, header, health } = {}) {
+export function settingFields({ password, login, allow, 'protected-paths': paths, header, health } = {}) {
   const users = listOf(password)
     .map(pairOf)
     .map(([name, hash]) => ({ name, hash, password: '' }));
@@ -133,9 +134,10 @@ export function settingFields({ password, login, allow, header, health } = {}) {
     login: users.length ? 'password' : login ? 'service' : 'none',
     users: users.length ? users : BLANK.users,
     service: service?.name ?? '',
-    emails: listOf(service?.emails).join(', '),
-    groups: listOf(service?.groups).join(', '),
-    allow: listOf(allow).join(', '),
+    emails: joined(listOf(service?.emails)),
+    groups: joined(listOf(service?.groups), phrases),
+    allow: joined(listOf(allow)),
+    protectedPaths: joined(listOf(paths)),
     headers: listOf(header)
       .map(pairOf)
       .map(([name, value]) => ({ name, value })),
@@ -149,7 +151,7 @@ export function settingFields({ password, login, allow, header, health } = {}) {
 function routeFields(keys) {
   return {
     domains: listOf(keys.domains ?? keys.domain).join(', '),
-    path: listOf(keys.paths).join(', '),
+    path: joined(listOf(keys.paths)),
     protocol: keys.protocol ?? 'http',
     listenPort: String(keys['listen-port'] ?? ''),
     location: keys.redirect ?? '',
@@ -201,9 +203,21 @@ export function fileFields(keys) {
 export const domainsOf = values =>
   takesWholePort(values) ? [] : words(values.domains).map(domain => domain.replace(/^https?:\/\/|\/$/gi, ''));
 
+/** @param {string} text */
+const pathsIn = text => words(text).map(path => (path.startsWith('/') ? path : `/${path}`));
+
 /** @param {Values} values */
-const pathsOf = values =>
-  speaksHttp(values) ? words(values.path).map(path => (path.startsWith('/') ? path : `/${path}`)) : [];
+export const pathsOf = values => (speaksHttp(values) ? pathsIn(values.path) : []);
+
+/** @type {(path: string, prefix: string) => boolean} */
+export const isBelow = (path, prefix) => `${path}/`.startsWith(prefix.replace(/\/?$/, '/'));
+
+/**
+ * Whether the form has a password, a login or networks that can be limited to some paths.
+ *
+ * @param {Values} values
+ */
+export const protectsHttp = values => speaksHttp(values) && (values.login !== 'none' || words(values.allow).length > 0);
 
 /** @param {Values} values */
 export function flagOf(values) {
@@ -219,7 +233,7 @@ export function flagOf(values) {
 
 /** @param {Values} values */
 function loginOf({ service, emails, groups }) {
-  const limits = { emails: orNothing(words(emails)), groups: orNothing(words(groups)) };
+  const limits = { emails: orNothing(words(emails)), groups: orNothing(phrases(groups)) };
   return limits.emails || limits.groups ? { name: service, ...limits } : service;
 }
 
@@ -248,6 +262,7 @@ export function settingsOf(values, before, hashOf) {
   };
   return {
     allow: orNothing(words(values.allow)),
+    'protected-paths': protectsHttp(values) ? orNothing(pathsIn(values.protectedPaths)) : undefined,
     ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined }),
     health: values.check && hasChecks(values) ? health : undefined,
   };
@@ -256,31 +271,62 @@ export function settingsOf(values, before, hashOf) {
 export const ACCESS_KEYS = /** @type {const} */ (['password', 'login', 'allow']);
 
 /**
+ * The paths to which the password, login and allow list among some keys apply.
+ *
+ * @param {Api.Keys} keys
+ */
+export const protectedPathsOf = keys => listOf(keys['protected-paths'] ?? '/');
+
+/** @type {(outer: Api.Keys, inner: Api.Keys) => boolean} */
+const coversPaths = (outer, inner) =>
+  protectedPathsOf(inner).every(path => protectedPathsOf(outer).some(prefix => isBelow(path, prefix)));
+
+/** @type {(first: Api.Keys, second: Api.Keys) => boolean} */
+const haveSamePaths = (first, second) => coversPaths(first, second) && coversPaths(second, first);
+
+/**
  * The access keys for the document applications/NAME. A changed key replaces that of the application's definition.
+ * The document's paths apply only to its own keys, so it takes over those of the definition to protect further paths.
  *
  * @param {Api.Keys} wanted the settings that the fields describe
  * @param {Api.Keys} before the document so far
  * @param {Api.Access} access the keys as defined, and as in force
  */
 export function accessOverride(wanted, before, access) {
+  const { defined, 'in-force': inForce } = access;
   /** @type {(key: keyof Api.Keys, keys: Api.Keys) => boolean} */
   const isSame = (key, keys) =>
     JSON.stringify(wanted[key]) === JSON.stringify(settingsOf({ ...BLANK, ...settingFields(keys) }, keys)[key]);
+  const showsDefinition = haveSamePaths(defined, inForce);
+  const keepsPaths = haveSamePaths(wanted, defined);
+  const addsPaths = showsDefinition && !keepsPaths && coversPaths(wanted, defined);
   const replaced = new Set(access.replaced);
   /** @type {Record<string, unknown>} */
   const keys = {};
   for (const key of ACCESS_KEYS) {
-    const hasTwoLists = key === 'password' && before.password && access.defined.password && !replaced.has(key);
-    if (isSame(key, access['in-force']) && !hasTwoLists) {
+    const hasTwoLists = key === 'password' && before.password && defined.password && !replaced.has(key);
+    const returnsToDefinedPaths = keepsPaths && !showsDefinition && replaced.has(key);
+    const needsUpdate = (hasTwoLists && showsDefinition) || (addsPaths && !before[key]) || returnsToDefinedPaths;
+    if (isSame(key, inForce) && !needsUpdate) {
       keys[key] = before[key];
-    } else if (isSame(key, access.defined)) {
+    } else if (isSame(key, defined) && keepsPaths) {
       keys[key] = undefined;
       replaced.delete(key);
-    } else if (access.defined[key]) {
-      replaced.add(key);
+    } else {
+      keys[key] = wanted[key];
+      if (defined[key] && showsDefinition) replaced.add(key);
     }
   }
-  return { ...keys, replace: orNothing([...replaced]) };
+  const hasOwnKey = ACCESS_KEYS.some(key => keys[key]);
+  if (!hasOwnKey && wanted['protected-paths'] && !keepsPaths)
+    throw new Error(
+      'This protection is set in labels, a file or filters, and can be limited to fewer paths only there.',
+    );
+  return {
+    ...keys,
+    'protected-paths': hasOwnKey ? wanted['protected-paths'] : undefined,
+    replace: orNothing([...replaced]),
+  };
 }
 
 /** @param {Values} values */
