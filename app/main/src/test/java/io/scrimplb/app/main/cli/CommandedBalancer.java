@@ -178,7 +178,8 @@ final class CommandedBalancer implements AutoCloseable {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(PATIENCE_MILLIS);
             String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-            String head = "GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
+            String head =
+                    "GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
             socket.getOutputStream().write((head + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -170,6 +170,30 @@ class PartlyProtectedSitesTest {
     }
 
     @Test
+    void addTellsOfAnOpenPathBelowAProtectedSiteAndServesIt() throws Exception {
+        add("wiki", "a.test", "--allow", OTHERS);
+
+        assertThat(add("api", "a.test/api"))
+                .contains("note: a.test:" + balancer.port() + "/api does not get the protection of wiki");
+        assertThat(stranger("/", "/api")).containsExactly(403, 200);
+        assertThat(get("status")).doesNotContain("does not get");
+
+        assertThat(add("deeper", "a.test/api/v1")).doesNotContain("does not get");
+        assertThat(add("own", "a.test/own", "--allow", "10.0.0.1")).doesNotContain("does not get");
+        assertThat(add("elsewhere", "b.test/api")).doesNotContain("does not get");
+    }
+
+    @Test
+    void addTellsOfAnOpenPathOnlyIfTheSiteHadProtectionOfItsOwnThere() throws Exception {
+        put("config/defaults/applications", "'allow': '127.0.0.0/8'");
+        add("wiki", "a.test", "--allow", OTHERS, "--protected-paths", "/admin,/shop/admin");
+
+        assertThat(add("api", "a.test/api")).doesNotContain("does not get");
+        assertThat(add("below", "a.test/admin/api")).contains("does not get the protection of wiki");
+        assertThat(add("above", "a.test/shop")).contains("does not get the protection of wiki");
+    }
+
+    @Test
     void anOverrideCannotProtectAPathThatTheApplicationDoesNotServe() throws Exception {
         announce("'paths': '/shop'");
 

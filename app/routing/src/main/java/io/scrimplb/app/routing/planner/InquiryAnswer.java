@@ -8,12 +8,16 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -254,6 +258,7 @@ public final class InquiryAnswer {
             String mapping = port.number() + ":" + port.number() + (port.udp() ? "/udp" : "");
             notes.add("the container must publish this port: " + Installation.overrideAdvice("ports", mapping));
         }
+        openPathNote(own).ifPresent(notes::add);
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
         if (plan.stateOf(own) != AdminState.ENABLED) {
             notes.add(MemberStatus.operatorDrainReminder(name, requester.machine()));
@@ -274,6 +279,39 @@ public final class InquiryAnswer {
                         && plan.listeners().isEncrypted(route.port())
                         && CertificateNames.isLocal(route.host()));
         return new Placement(number, Placement.State.SERVED, urls, notes, localHttps);
+    }
+
+    /** Points out an open path below a protected site. That is often intended, so it is not a problem of the plan. */
+    private Optional<String> openPathNote(Candidate added) {
+        if (added.onlyResponds() || ownRestrictions(added).anyMatch(AccessSpec.class::isInstance)) {
+            return Optional.empty();
+        }
+        return added.routes().stream()
+                .flatMap(route -> plan
+                        .routes()
+                        .above(route)
+                        .filter(site -> !site.name().equals(added.name())
+                                && ownRestrictions(site.first()).anyMatch(filter -> wouldApply(filter, route)))
+                        .map(site -> route.describe() + " does not get the protection of " + site.name()
+                                + ". To protect it too, run 'scrimp add " + QuotedText.forShell(added.name())
+                                + "' with --password, --login or --allow")
+                        .stream())
+                .findFirst();
+    }
+
+    /** Returns the passwords, logins, client certificates and allow lists, except those of all applications. */
+    private Stream<FilterSpec> ownRestrictions(Candidate candidate) {
+        List<FilterSpec> defaults =
+                plan.settings().policy().claims().defaults().settings().filters();
+        return candidate.settings().filters().stream()
+                .filter(filter -> filter.unconditional() instanceof AccessSpec access && access.refusesByDefault())
+                .filter(filter -> !defaults.contains(filter));
+    }
+
+    /** Returns whether a filter would apply to some requests of a route, judging by the path prefixes of its condition. */
+    private static boolean wouldApply(FilterSpec filter, Route route) {
+        return !(filter instanceof ConditionalSpec conditional)
+                || ProtectedPaths.overlap(conditional.when().paths(), route.path());
     }
 
     /**

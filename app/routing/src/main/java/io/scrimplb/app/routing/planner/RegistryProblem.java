@@ -224,7 +224,7 @@ public enum RegistryProblem implements ProblemCode {
     TWO_PASSWORDS(lockedOut(
             "Two password checks apply to the same requests. A client can send only one password, so those requests are refused.",
             "Keep all users in one list; 'scrimp show {name}' shows where each is set. If one was set in the console,"
-                    + " press Edit and Save there to merge them. For a path with its own users, exempt it from the"
+                    + " press Edit and Save there to merge them, or run 'scrimp add {name} --unset password'. For a path with its own users, exempt it from the"
                     + " other check with 'unless'.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
             "A condition tests cookies or passwords that a limited backend is not allowed to"

@@ -353,6 +353,14 @@ final class RouteAssignment {
         return Optional.empty();
     }
 
+    /** Returns the application that would get the requests of a path if its route did not exist. */
+    Optional<MergedApplication> above(Route route) {
+        List<String> prefixes = prefixes(route.path());
+        return prefixes.size() == 1
+                ? Optional.empty()
+                : fallback(new Route(route.kind(), route.port(), route.host(), prefixes.get(1)));
+    }
+
     /** Returns the path followed by its shorter prefixes, ending with {@code /}. */
     private static List<String> prefixes(String path) {
         List<String> prefixes = new ArrayList<>();

@@ -60,8 +60,8 @@ final class AddOptions {
         spec.usageMessage().abbreviateSynopsis(true);
         container = CommandSpecs.option(spec, "NAME", "Uses the port inside this container", "--container");
         FilterSchema.EVERYDAY.forEach(key -> everyday.put(key.name(), option(spec, key)));
-        protectedPaths = repeatable(
-                spec, "--" + ProtectedPaths.NAME, "PATH", "Limits --password, --login and --allow to this path");
+        protectedPaths =
+                repeatable(spec, "--" + ProtectedPaths.NAME, "PATH", "Limits password, login and allow to PATH");
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
@@ -113,7 +113,9 @@ final class AddOptions {
         for (String key : EverydayAccess.KEYS) {
             given(key).forEach(value -> text.append(" --" + key + " " + QuotedText.forShell(value)));
         }
-        protectedPaths.get().forEach(path -> text.append(" --" + ProtectedPaths.NAME + " " + QuotedText.forShell(path)));
+        protectedPaths
+                .get()
+                .forEach(path -> text.append(" --" + ProtectedPaths.NAME + " " + QuotedText.forShell(path)));
         return text.toString();
     }
 

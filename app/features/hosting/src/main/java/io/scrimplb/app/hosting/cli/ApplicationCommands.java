@@ -70,14 +70,12 @@ public final class ApplicationCommands {
                 "Adds or changes an application on this machine.",
                 "",
                 "Examples:  scrimp add blog=3000,blog.example.com",
-                "           scrimp add blog --password anna",
                 "           scrimp add blog --password anna --protected-paths /admin",
                 "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
                 "Saves a file in apps.d (exit code 0), then checks target, DNS and certificate.",
-                "Only the given settings change. Repeatable options add to their lists. To",
-                "replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
+                "Only the given settings change. To replace a list: --unset allow --allow NETWORK");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<String> written = CommandSpecs.argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
@@ -169,7 +167,9 @@ public final class ApplicationCommands {
             replaced.forEach(patch.putArray("replace")::add);
         }
         boolean hasOwnKey = EverydayAccess.KEYS.stream()
-                .anyMatch(key -> patch.has(key) ? patch.hasNonNull(key) : access.overriding().has(key));
+                .anyMatch(key -> patch.has(key)
+                        ? patch.hasNonNull(key)
+                        : access.overriding().has(key));
         if (hasOwnKey && !keys.protectedPaths().isEmpty()) {
             patch.set(ProtectedPaths.NAME, keys.get(ProtectedPaths.NAME));
         } else {

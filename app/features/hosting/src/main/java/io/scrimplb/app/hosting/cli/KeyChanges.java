@@ -70,8 +70,9 @@ final class KeyChanges {
         String key = everyday.name();
         ObjectNode owner = filterFor(key).orElse(keys);
         if (everyday.key().type() instanceof ListType<?>) {
-            List<String> all =
-                    Stream.concat(texts(owner.path(key)), elements(values)).distinct().toList();
+            List<String> all = Stream.concat(texts(owner.path(key)), elements(values))
+                    .distinct()
+                    .toList();
             all.forEach(owner.putArray(key)::add);
         } else if (everyday.flag().argument().isEmpty()) {
             owner.put(key, true);

@@ -132,7 +132,7 @@ record ContainerLabels(
             }
             labels.put(NAME, name(container, own.get(NAME), wanted.size() > 1 || !virtualHost ? part : ""));
             try {
-                applications.add(application(container, labels));
+                applications.add(application(container, labels, wanted.size() > 1));
             } catch (ConfigException bad) {
                 bad.problems()
                         .forEach(problem ->
@@ -220,7 +220,8 @@ record ContainerLabels(
                 : container.name();
     }
 
-    private static Labelled application(Container container, Map<String, String> written) throws ConfigException {
+    private static Labelled application(Container container, Map<String, String> written, boolean sharesKeys)
+            throws ConfigException {
         Map<String, String> labels = new HashMap<>(written);
         for (String key : PORT) {
             String port = labels.getOrDefault(key, "");
@@ -238,7 +239,7 @@ record ContainerLabels(
         }
 
         // Parse before checking for required labels, so that a misspelled label is not reported as missing.
-        Application config = ApplicationLabels.read(container.name(), labels);
+        Application config = ApplicationLabels.read(container.name(), labels, sharesKeys);
         if (!has(labels, ROUTES)) {
             throw missing(
                     container,

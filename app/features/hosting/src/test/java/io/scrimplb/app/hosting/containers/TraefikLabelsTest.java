@@ -665,6 +665,26 @@ final class TraefikLabelsTest {
     }
 
     @Test
+    void protectedPathsDoNotLimitAConstraintOrAMiddleware() throws Exception {
+        String partly = "scrimp.allow=10.0.0.1 scrimp.protected-paths=/admin ";
+        configure(CONSTRAINT);
+
+        run("web", RULE + partly);
+        assertThat(routes()).singleElement().asString().contains("only from 10.0.0.0/8");
+        run("web", USER + LAN + partly + "traefik.external=true");
+        assertThat(routes()).singleElement().asString().contains("only from 10.0.0.0/8");
+        run("web", RULE + "scrimp.protected-paths=/admin");
+        assertRefused("protects nothing by itself");
+    }
+
+    @Test
+    void aProtectedPathNeedsToBelongToOnlyOneRouter() {
+        run("web", RULE + "R.b.rule=Host(`b.test`)&&PathPrefix(`/api`) scrimp.allow=::1 scrimp.protected-paths=/admin");
+
+        assertThat(routes()).hasSize(2);
+    }
+
+    @Test
     void otherUnknownLabelsAreStillRefused() throws Exception {
         configure(CONSTRAINT);
         run("web", RULE + "traefik.external=true traefik.internal=true");

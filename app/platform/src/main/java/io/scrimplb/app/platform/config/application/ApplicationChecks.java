@@ -35,9 +35,16 @@ public final class ApplicationChecks {
     private static final String NOT_FOR_UDP = "does not work with protocol udp; remove it";
 
     private final ProblemList problems;
+    private final boolean sharesKeys;
 
     public ApplicationChecks(ProblemList problems) {
+        this(problems, false);
+    }
+
+    /** @param sharesKeys see {@link ApplicationLabels#read(String, Map, boolean)} */
+    ApplicationChecks(ProblemList problems, boolean sharesKeys) {
         this.problems = problems;
+        this.sharesKeys = sharesKeys;
     }
 
     /**
@@ -154,7 +161,7 @@ public final class ApplicationChecks {
                     "has more than " + MAX_COMPATIBLE_WITH + " entries; use ranges such as 2.x");
         }
         checkSettings(application, SettingsSchema.OWN_FILTERS);
-        if (application.has(ProtectedPaths.KEY) && problems.isEmpty()) {
+        if (application.has(ProtectedPaths.KEY) && !sharesKeys && problems.isEmpty()) {
             ProtectedPaths.unreachable(application.need(ApplicationSchema.PATHS), SettingsSchema.toLayer(application))
                     .ifPresent(fault -> problems.add(application, ProtectedPaths.KEY, fault));
         }

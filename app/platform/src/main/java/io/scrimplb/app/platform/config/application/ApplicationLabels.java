@@ -71,7 +71,16 @@ public final class ApplicationLabels {
      * @param labels the labels with the {@code scrimp.} prefix removed
      */
     public static Application read(String container, Map<String, String> labels) throws ConfigException {
-        return new ApplicationLabels(container).read(labels);
+        return read(container, labels, false);
+    }
+
+    /**
+     * @param sharesKeys whether the container has further applications with the same {@code scrimp.} labels, one for
+     *     each Traefik router. A protected path may then belong to one of the others
+     */
+    public static Application read(String container, Map<String, String> labels, boolean sharesKeys)
+            throws ConfigException {
+        return new ApplicationLabels(container).read(labels, sharesKeys);
     }
 
     /**
@@ -121,10 +130,10 @@ public final class ApplicationLabels {
         return new SchemaReader(problems, DocumentSchema::typeOf).read(TYPE, root, ROOT);
     }
 
-    private Application read(Map<String, String> labels) throws ConfigException {
+    private Application read(Map<String, String> labels, boolean sharesKeys) throws ConfigException {
         ConfigNode root = tree(labels);
         Optional<Values> read = problems.isEmpty() ? values(root) : Optional.empty();
-        read.ifPresent(values -> new ApplicationChecks(problems).checkApplications(List.of(values)));
+        read.ifPresent(values -> new ApplicationChecks(problems, sharesKeys).checkApplications(List.of(values)));
         if (!problems.isEmpty() || read.isEmpty()) {
             throw new ConfigException(problems.list());
         }

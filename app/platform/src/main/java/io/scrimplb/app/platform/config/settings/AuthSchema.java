@@ -195,7 +195,8 @@ public final class AuthSchema {
             keys.putAll(filter.written().find(AUTH, Mapping.class).orElseThrow().entries());
         }
         ValueOrigin origin = upper.written().origin();
-        Map<String, ConfigNode.Entry> withCondition = new LinkedHashMap<>(upper.written().entries());
+        Map<String, ConfigNode.Entry> withCondition =
+                new LinkedHashMap<>(upper.written().entries());
         withCondition.put(AUTH.name(), new ConfigNode.Entry(origin, new Mapping(origin, keys)));
         Mapping entry = new Mapping(origin, withCondition);
         Mapping settings =

@@ -57,9 +57,9 @@ public final class ConditionSchema {
 
     private static final Key<List<String>> DOMAINS =
             list("domains", NetworkTypes.DOMAIN_OR_ADDRESS, "Host names, such as www.example.com or *.example.com.");
-    private static final Key<List<String>> PATHS =
-            list("paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.")
-                    .alias(ProtectedPaths.NAME);
+    private static final Key<List<String>> PATHS = list(
+                    "paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.")
+            .alias(ProtectedPaths.NAME);
     private static final Key<List<String>> EXACT_PATHS = list(
             "exact-paths",
             EXACT_PATH,

@@ -25,7 +25,8 @@ import java.util.TreeMap;
  * @param replaced the keys of the definition that the override replaces
  * @param complete whether {@code inForce} has all access filters of the definition and the override
  */
-public record EverydayAccess(ObjectNode defined, ObjectNode overriding, ObjectNode inForce, List<String> replaced, boolean complete) {
+public record EverydayAccess(
+        ObjectNode defined, ObjectNode overriding, ObjectNode inForce, List<String> replaced, boolean complete) {
     public static final List<String> KEYS = List.of("password", "login", "allow");
 
     static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
@@ -72,7 +73,8 @@ public record EverydayAccess(ObjectNode defined, ObjectNode overriding, ObjectNo
     /** Returns whether a change of the definition alone might not take effect as intended. */
     @JsonIgnore
     public boolean isOverridden() {
-        return !replaced.isEmpty() || (overriding.has("password") && !overriding.get("password").equals(defined.get("password")));
+        return !replaced.isEmpty()
+                || (overriding.has("password") && !overriding.get("password").equals(defined.get("password")));
     }
 
     /**

@@ -238,7 +238,8 @@ public final class EverydaySchema {
     static Optional<EffectiveValue> describe(SettingsLayer.Filter filter) {
         List<String> paths = ProtectedPaths.of(filter);
         if (paths.isEmpty()) {
-            return describe(ConfigJson.toJson(filter.written()), filter.written().origin());
+            return describe(
+                    ConfigJson.toJson(filter.written()), filter.written().origin());
         }
         String limit = " (only for " + String.join(", ", paths) + ")";
         return describe(

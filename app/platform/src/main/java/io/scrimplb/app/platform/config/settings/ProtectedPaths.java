@@ -64,6 +64,11 @@ public final class ProtectedPaths {
                         .stream().allMatch(path -> outer.stream().anyMatch(prefix -> isBelow(path, prefix)));
     }
 
+    /** Returns whether some request belongs both to one of the paths and to another path. */
+    public static boolean overlap(List<String> paths, String other) {
+        return paths.isEmpty() || paths.stream().anyMatch(path -> isBelow(path, other) || isBelow(other, path));
+    }
+
     private static boolean isBelow(String path, String prefix) {
         return (path + "/").startsWith(prefix.endsWith("/") ? prefix : prefix + "/");
     }
@@ -101,14 +106,13 @@ public final class ProtectedPaths {
      * @param settings those of its definition or of its override, and the rewrites of both
      */
     public static Optional<String> unreachable(List<String> served, SettingsLayer settings) {
-        if (served.isEmpty()
-                || settings.filters().stream().anyMatch(filter -> filter.unconditional() instanceof RewriteSpec)) {
+        if (settings.filters().stream().anyMatch(filter -> filter.unconditional() instanceof RewriteSpec)) {
             return Optional.empty();
         }
         return settings.entries().stream()
                 .flatMap(List::stream)
                 .flatMap(filter -> of(filter).stream())
-                .filter(path -> served.stream().noneMatch(own -> isBelow(path, own) || isBelow(own, path)))
+                .filter(path -> !overlap(served, path))
                 .findFirst()
                 .map(path -> QuotedText.quote(path) + " is outside the paths of the application; write the whole path,"
                         + " such as " + QuotedText.quote(served.get(0).replaceFirst("/$", "") + path));
