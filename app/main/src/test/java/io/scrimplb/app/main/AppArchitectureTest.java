@@ -61,6 +61,7 @@ final class AppArchitectureTest {
             "routing.lease",
             "routing.rollout.service",
             "routing.status",
+            "routing.loss",
             "routing.api",
             "routing.traffic",
             "routing.problems",

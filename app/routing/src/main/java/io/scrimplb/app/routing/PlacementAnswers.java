@@ -1,13 +1,16 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.api.OverrideCleaner;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
+import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Inquiry;
@@ -17,6 +20,7 @@ import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.WireLimits;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +50,17 @@ public final class PlacementAnswers implements MembershipEvents {
     private final GuardTable guards;
     private final FileDefaultsTable defaults;
     private final Supplier<OverrideCleaner> overrides;
+    private final Reopenings reopenings;
     private final BiConsumer<String, Placement> answers;
+
+    /** Learns on the control thread what a command at this load balancer is about to reopen. */
+    public interface Reopenings {
+        /** @param routes named as in their guards */
+        void reopening(Collection<Route> routes);
+
+        /** @param plan the plan in which applications are still closed for lack of the filters for all applications */
+        void reopeningDefaults(Plan plan);
+    }
 
     /** @param answers sends an answer to the member with the given ID; must not block */
     public PlacementAnswers(
@@ -54,10 +68,12 @@ public final class PlacementAnswers implements MembershipEvents {
             GuardTable guards,
             FileDefaultsTable defaults,
             Supplier<OverrideCleaner> overrides,
+            Reopenings reopenings,
             BiConsumer<String, Placement> answers) {
         this.overrides = overrides;
         this.guards = guards;
         this.defaults = defaults;
+        this.reopenings = reopenings;
         this.control = control;
         this.answers = answers;
     }
@@ -101,6 +117,11 @@ public final class PlacementAnswers implements MembershipEvents {
         if (change == null) {
             waiting.remove(member.id());
             return;
+        }
+        boolean reopens =
+                inquiry.question() == Inquiry.Question.REOPENING || inquiry.question() == Inquiry.Question.UNDOING;
+        if (reopens && registry.isSelf(member)) {
+            reopenings.reopening(change.guards().stream().map(Guard::route).toList());
         }
         CompletableFuture<Placement> stored =
                 reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
@@ -148,10 +169,12 @@ public final class PlacementAnswers implements MembershipEvents {
         }
         return registry.defaultsReopening(member).map(reopening -> {
             List<String> notes = List.of(reopening.effect());
-            return inquiry.question() == Inquiry.Question.CLOSED
-                    ? CompletableFuture.completedFuture(
-                            new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
-                    : defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
+            if (inquiry.question() == Inquiry.Question.CLOSED) {
+                return CompletableFuture.completedFuture(
+                        new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes));
+            }
+            reopenings.reopeningDefaults(registry.plan());
+            return defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
         });
     }
 

@@ -57,6 +57,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 balancer.directories(),
                 balancer.metrics());
         balancer.proxy().addLocalEndpoints(hosted.local());
+        hosted.changes().onEdit(balancer.config()::announceEdit);
     }
 
     HostedApplications hosted() {

@@ -19,6 +19,7 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
+import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
@@ -221,6 +222,7 @@ final class BackupCommands {
                 ClusterIdentity.mergedOnRestore(),
                 CredentialStore.mergedOnRestore(),
                 GuardTable.mergedOnRestore(),
+                LossReports.mergedOnRestore(),
                 FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);

@@ -135,6 +135,7 @@ final class Inspection {
     private boolean isNamed(Definition definition) {
         String name = "(?s).*(?<![\\w.-])" + definition.name() + "(?![\\w.-]).*";
         return problems()
+                .filter(problem -> !problem.path("code").asText().equals("protection-lost"))
                 .anyMatch(problem -> problem.at("/subject/name").asText().equals(definition.name())
                         || problem.path("message").asText().matches(name));
     }

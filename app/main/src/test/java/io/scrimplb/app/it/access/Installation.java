@@ -74,6 +74,7 @@ final class Installation implements AutoCloseable {
     private final ContainerHosts containers;
     private final Members members;
     private final Strangers strangers;
+    private final Openings openings;
     private final DefinitionWriter writer;
     private final SiteContainers sites;
     private final Duration calmLimit;
@@ -108,6 +109,7 @@ final class Installation implements AutoCloseable {
             members.config(machine).withObject(section + "/docker").put("socket", "unix:" + containers.socket(machine));
         }
         strangers = new Strangers(intent, members.httpPorts(), strict ? NOTICE : Patience.PATIENCE);
+        openings = new Openings(intent, members, strangers);
         writer = new DefinitionWriter(intent, containers.port);
         sites = new SiteContainers(intent, members, containers, strangers, writer);
         calmLimit = strict ? CALM_LIMIT : Patience.PATIENCE;
@@ -628,6 +630,9 @@ final class Installation implements AutoCloseable {
         }
         sites.markUnwatched(MACHINES);
         members.stop(member, cleanly);
+        if (!cleanly) {
+            openings.forget(member);
+        }
         return true;
     }
 
@@ -668,6 +673,7 @@ final class Installation implements AutoCloseable {
         }
         halt(balancer, false);
         members.wipe(balancer);
+        openings.forget(balancer);
         if (balancer.equals("lb1")) {
             // Its files and containers are now those of another machine.
             intent.doubt();
@@ -721,6 +727,7 @@ final class Installation implements AutoCloseable {
         Path applications = members.applications("lb1");
         Path later = Files.move(applications, directory.resolve("applications" + ++serial));
         members.restore("lb1");
+        openings.forget("lb1");
         for (Definition older : made.definitions()) {
             boolean overlooked = older.lock().isEmpty()
                     && intent.isInForce(older.route())
@@ -839,6 +846,7 @@ final class Installation implements AutoCloseable {
         intent.calmed(members.runningBalancers());
         members.runningBalancers().forEach(strangers::visitAll);
         strangers.watch(Duration.ZERO);
+        openings.check();
         unreplicated.clear();
         undeleted.clear();
         sites.markAllWatched();

@@ -110,6 +110,9 @@ final class Intent {
     /** Whether a disk or an edit has been lost, after which any route may be closed until the operator recovers. */
     private boolean inDoubt;
 
+    /** The sites that may have lost protection at some time. That of {@link Route#EVERYWHERE} stands for all. */
+    private final Set<String> weakened = new HashSet<>();
+
     private int lastKey = 1;
 
     synchronized Optional<Definition> definition(Route route) {
@@ -246,6 +249,7 @@ final class Intent {
 
     synchronized void doubt() {
         inDoubt = true;
+        weakened.add(Route.EVERYWHERE.site());
         served.clear();
     }
 
@@ -304,8 +308,15 @@ final class Intent {
 
     private void open(Predicate<Lock> opened) {
         List<Key> before = keys();
+        locks.keySet().stream()
+                .filter(opened)
+                .forEach(lock -> weakened.add(lock.route().site()));
         locks.keySet().removeAll(locks.keySet().stream().filter(opened).toList());
         releaseDuties(before, duty -> !holds(duty));
+    }
+
+    synchronized boolean mayHaveLostProtection(String site) {
+        return weakened.contains(site) || weakened.contains(Route.EVERYWHERE.site());
     }
 
     private List<Key> keys() {

@@ -117,6 +117,13 @@ final class Members implements AutoCloseable {
                         save(member).toString()));
     }
 
+    /** Runs {@code scrimp lb --replace}, and waits until the old process has ended. */
+    void replace(String balancer) throws Exception {
+        Scrimp old = running.get(balancer);
+        start(balancer, rig.scrimp("lb", "--replace", "-c", save(balancer).toString()));
+        old.awaitExit();
+    }
+
     /** Starts a load balancer whose configuration file is gone. As with Compose, variables still say where things are. */
     void startWithoutFile(String balancer) throws IOException {
         Files.deleteIfExists(configFile(balancer));

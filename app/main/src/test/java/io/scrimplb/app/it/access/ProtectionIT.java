@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks five rules:
+ * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks six rules:
  *
  * <ol>
  *   <li>A stranger never gets an answer from an origin or path that the operator has protected and not opened.
@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>Once things are calm, whatever the status calls ok answers its rightful user at every load balancer.
  *   <li>Every other route has a problem that names it.
  *   <li>What the operator has opened answers, and so does everything else after the commands that the status suggests.
+ *   <li>A load balancer has an event for each route that opens there, and none for a site that has lost nothing.
  * </ol>
  *
  * <p>The first two rules have two exemptions: the two seconds in which the product notices that an address has changed
@@ -72,6 +73,14 @@ class ProtectionIT {
     void protectionHoldsWhenLoadBalancersAreInvited() throws Exception {
         assertProtectionHolds("define a / file open; default file on; invite lb2 reachable; calm;"
                 + "override a / on lb2; default file off; invite lb1 unreachable");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void everyRouteThatOpensHasAnEvent() throws Exception {
+        assertProtectionHolds("define a / file path; define b / host open; define b /admin label whole;"
+                + "define c / console list; define d / file whole; calm; protect a / open; delete b /admin;"
+                + "protect c / path; protect d / whole; terminate lb1; calm; reopen b /admin");
     }
 
     private void assertProtectionHolds(String sequence) throws Exception {

@@ -67,6 +67,9 @@ public record Problem(
      */
     public static final String CLOSED = "closed";
 
+    /** Means that a route has lost its protection. That is news, which is shown for a while and is never solved. */
+    public static final String OPENED = "opened";
+
     /** The value of {@link #since} until the problem is added to {@code Problems}. */
     public static final Instant UNDATED = Instant.MIN;
 

@@ -91,7 +91,7 @@ final class ConfigChanges {
             }
             return dryRun(before, candidate, key);
         }
-        SaveResult saved = store.save(edit);
+        SaveResult saved = rules.save(store, edit);
         if (!rules.awaitInForce()) {
             return Reply.text(
                     504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");

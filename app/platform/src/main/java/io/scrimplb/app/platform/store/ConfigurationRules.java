@@ -47,6 +47,11 @@ public interface ConfigurationRules {
         return Optional.empty();
     }
 
+    /** Saves an edit that the console or a command has made at this load balancer. Blocks; see {@link ConfigStore#save}. */
+    default SaveResult save(ConfigStore store, Edit edit) throws StoreException {
+        return store.save(edit);
+    }
+
     /** Returns the JSON to save for an edited document, including any fields that the load balancer maintains. */
     default String completed(DocumentKey key, String content) {
         return content;

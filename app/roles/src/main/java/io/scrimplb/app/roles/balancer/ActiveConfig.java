@@ -26,13 +26,18 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.SaveResult;
+import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
@@ -51,6 +56,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -99,6 +105,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Completes when the control loop has applied the latest static applications. */
     private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
 
+    private volatile BiConsumer<LossReports.Settings, LossReports.Settings> editListener = (before, after) -> {};
     private volatile boolean hasUploads;
     private volatile LoadedConfig loaded;
     private volatile Documents documents =
@@ -440,6 +447,45 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             document.set(FilterSchema.REPLACED_HASHES.name(), Json.tree(hashes));
         }
         return document.toString();
+    }
+
+    /** Announces the edit first, so that the protection that it removes causes no alert. */
+    @Override
+    public SaveResult save(ConfigStore store, Edit edit) throws StoreException {
+        SharedConfigReader.Result current = documents.read();
+        var reader = new SharedConfigReader(current);
+        synchronized (candidateLock) {
+            reader.put(edit.key().kind(), edit.key().name(), edit.content(), Lineage.NONE);
+        }
+        LossReports.Settings before = settingsWith(current.config(), edit.key());
+        LossReports.Settings after = settingsWith(reader.result().config(), edit.key());
+        editListener.accept(before, after);
+        try {
+            return store.save(edit);
+        } catch (StoreException e) {
+            editListener.accept(after, before);
+            throw e;
+        }
+    }
+
+    private LossReports.Settings settingsWith(SharedConfig shared, DocumentKey edited) {
+        boolean isDefinition = edited.kind().equals("static-backends") && shared.hasStaticBackend(edited.name());
+        return new LossReports.Settings(
+                loaded.config().loadBalancer().defaults().with(shared),
+                staticBackendConfigs(shared).stream()
+                        .filter(backend -> isDefinition && backend.name().equals(edited.name()))
+                        .toList());
+    }
+
+    /** Announces that the console or a command is about to replace the definitions in a file. Never blocks. */
+    public void announceEdit(List<Application> before, List<Application> after) {
+        ApplicationDefaults defaults = loaded.config().loadBalancer().defaults().with(shared());
+        editListener.accept(new LossReports.Settings(defaults, before), new LossReports.Settings(defaults, after));
+    }
+
+    /** @param listener receives the settings before and after an edit that is about to be made; must not block */
+    void onEdit(BiConsumer<LossReports.Settings, LossReports.Settings> listener) {
+        editListener = listener;
     }
 
     /** Returns rules that validate documents in the same way as a running load balancer. */

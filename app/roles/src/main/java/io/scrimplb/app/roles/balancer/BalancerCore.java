@@ -57,6 +57,7 @@ import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.LeaseTable;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.registry.Registry;
@@ -111,6 +112,7 @@ public final class BalancerCore {
     private final ActiveConfig config;
     private final Registry registry;
     private final ControlLoop control;
+    private final LossReports losses;
     private final MemberConditions conditions;
     private final SharedHealthChecks healthChecks;
     private final LoadBalancerStatus status;
@@ -180,6 +182,7 @@ public final class BalancerCore {
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
         var gate = new ClientGate(this::acceptClients, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
+        this.losses = new LossReports(identity.name(), files, this::report, clock);
         this.control = createControlLoop(uncovered, savedBackends, gate);
         conditions.useRollouts(() -> control.status().registry().applications());
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
@@ -191,6 +194,8 @@ public final class BalancerCore {
                 new CertificateFileWatcher(certificates),
                 local,
                 () -> cluster.ownAddresses(admin.address()));
+        config.onEdit((before, after) -> control.execute(
+                () -> losses.editing(before, after, control.status().registry().definitions())));
         var credentialProblems = new CredentialProblems(
                 access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
         this.status = new LoadBalancerStatus(
@@ -257,6 +262,7 @@ public final class BalancerCore {
                 cluster,
                 gate,
                 labels,
+                losses,
                 listen.open());
         return new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
     }
@@ -301,6 +307,7 @@ public final class BalancerCore {
                 guards,
                 defaults,
                 () -> new OverrideCleaner(store(), config),
+                losses,
                 (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,
@@ -329,7 +336,7 @@ public final class BalancerCore {
                 firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
-        add(new ClosedRouteResource(this::closedRoutes));
+        add(new ClosedRouteResource(this::closedRoutes), losses);
         add(FeatureGroup.ROUTING, routing);
         add(FeatureGroup.STATUS, status, credentialProblems);
         add(FeatureGroup.STATUS, revocations(credentials, leases), api(rollouts, leases, uncovered));

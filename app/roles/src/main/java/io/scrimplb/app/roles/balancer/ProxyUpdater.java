@@ -6,6 +6,8 @@ import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlOutput;
+import io.scrimplb.app.routing.loss.LossReports;
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TunnelLabels;
@@ -40,6 +42,7 @@ final class ProxyUpdater implements ControlOutput {
     private final ClusterMembership cluster;
     private final ClientGate gate;
     private final TunnelLabels labels;
+    private final LossReports losses;
     private final boolean listens;
 
     /**
@@ -57,6 +60,7 @@ final class ProxyUpdater implements ControlOutput {
             ClusterMembership cluster,
             ClientGate gate,
             TunnelLabels labels,
+            LossReports losses,
             boolean listens) {
         this.proxy = proxy;
         this.target = target;
@@ -68,6 +72,7 @@ final class ProxyUpdater implements ControlOutput {
         this.cluster = cluster;
         this.gate = gate;
         this.labels = labels;
+        this.losses = losses;
         this.listens = listens;
     }
 
@@ -83,6 +88,13 @@ final class ProxyUpdater implements ControlOutput {
             extension.applied(spec, problems);
         }
         return problems;
+    }
+
+    @Override
+    public void served(Plan plan) {
+        if (listens) {
+            losses.served(plan);
+        }
     }
 
     @Override

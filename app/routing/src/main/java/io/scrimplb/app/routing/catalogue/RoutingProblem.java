@@ -290,6 +290,12 @@ public enum RoutingProblem implements ProblemCode {
                     "Check that the machine is running and that its network works.")
             .withCondition(Problem.AWAY)),
     ROUTE_CLOSED(passed("closed routes", "{description}")),
+    PROTECTION_LOST(warning(
+                    "protection",
+                    "{applications} lost protection",
+                    "{losses} This was noticed by {balancer}.",
+                    "If you did not intend this, put the protection back. In either case, this message is shown for a day.")
+            .withCondition(Problem.OPENED)),
     DEFAULT_FILTERS_LOST(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",

@@ -4,6 +4,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -42,6 +43,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,6 +104,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
      * successfully.
      */
     private boolean behind;
+
+    /** The plan of the spec in force, until clients are accepted. */
+    private @Nullable Plan unserved;
 
     private Set<String> unbound = Set.of();
     private Map<String, Claims> certificateHosts = Map.of();
@@ -373,6 +378,8 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         for (Mailbox.Event event : events) {
             changed |= take(event);
         }
+        // The first clients get the spec in force, however soon the next one follows.
+        reportServed();
         changed |= registry.expire();
         for (InetSocketAddress endpoint : registry.takeEndpointsToCheck()) {
             output.check(endpoint, reachable -> postCheckResult(endpoint, reachable));
@@ -470,6 +477,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                 throw e;
             }
             inForce = next;
+            unserved = registry.plan();
             wanted = false;
             unbound = problems.stream()
                     .filter(SpecProblem::bindFailure)
@@ -477,8 +485,17 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                     .collect(Collectors.toSet());
             problemTracker.setFromProxy(problems, clock.instant());
         }
+        reportServed();
         pacer.swapped(System.nanoTime(), unbound.isEmpty());
         return problems;
+    }
+
+    private void reportServed() {
+        Plan plan = unserved;
+        if (plan != null && registry.isAccepting()) {
+            unserved = null;
+            output.served(plan);
+        }
     }
 
     private void publish() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.control;
 
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Claims;
@@ -22,6 +23,9 @@ public interface ControlOutput {
      * @return the parts of the spec that could not be applied
      */
     List<SpecProblem> apply(ProxySpec spec);
+
+    /** Reports that clients are served by the spec of a plan. Not called while they still wait. */
+    default void served(Plan plan) {}
 
     /** Returns whether {@link #apply} opens any listeners. */
     default boolean listens() {

@@ -46,7 +46,7 @@ public record Definition(Application application, Source source, List<InetSocket
     }
 
     /** Returns where to find the definition, for messages. */
-    String place() {
+    public String place() {
         String definedIn = application.options().definedIn();
         return definedIn.isEmpty() ? source.displayName() : source.displayName() + " (" + definedIn + ")";
     }

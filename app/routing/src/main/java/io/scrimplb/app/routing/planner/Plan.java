@@ -121,6 +121,16 @@ public final class Plan {
         return spec;
     }
 
+    /** Returns the port of the applications that name none. */
+    public int defaultPort() {
+        return settings.policy().claims().defaultListenPort();
+    }
+
+    /** Returns whether an upstream's first filter is an allow list that stands in for the maintenance page of HTTP. */
+    public boolean hasMaintenanceList(String name) {
+        return upstreams.hasMaintenanceList(name);
+    }
+
     /** Returns the guards that this plan sets, changes or ends. The caller must save and replicate them. */
     public List<Guard> guardChanges() {
         return guardChanges;

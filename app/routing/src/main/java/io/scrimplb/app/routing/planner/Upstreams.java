@@ -38,6 +38,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +65,7 @@ final class Upstreams {
     private final Listeners listeners;
     private final Findings findings;
     private final Instant now;
+    private final Set<String> withMaintenanceList = new HashSet<>();
 
     Upstreams(PlanSettings settings, Listeners listeners, Findings findings, Instant now) {
         this.policy = settings.policy();
@@ -139,6 +141,11 @@ final class Upstreams {
         }
     }
 
+    /** See {@link Plan#hasMaintenanceList}. */
+    boolean hasMaintenanceList(String name) {
+        return withMaintenanceList.contains(name);
+    }
+
     private List<FilterSpec> filters(Candidate first, Optional<MaintenanceSpec> maintenance) {
         ApplicationProtocol protocol = first.application().protocol();
         List<FilterSpec> filters = new ArrayList<>(first.settings().filters());
@@ -153,9 +160,10 @@ final class Upstreams {
                             ? !(common.unconditional() instanceof ClientListSpec)
                             : !common.appliesToConnections())
                     .forEach(filters::remove);
-            maintenance
-                    .filter(spec -> !spec.allowed().isEmpty())
-                    .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
+            maintenance.filter(spec -> !spec.allowed().isEmpty()).ifPresent(spec -> {
+                filters.add(0, new AllowSpec(spec.allowed()));
+                withMaintenanceList.add(first.name());
+            });
         }
         filters.replaceAll(filter ->
                 filter.map(inner -> inner instanceof RewriteSpec rewrite ? rewrite.orWith(paths(first)) : inner));

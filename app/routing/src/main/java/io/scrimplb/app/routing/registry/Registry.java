@@ -598,7 +598,17 @@ public final class Registry {
         return true;
     }
 
+    /** See {@link #setAccepting}. */
+    public boolean isAccepting() {
+        return accepting;
+    }
+
     // ---- Commands
+
+    /** Returns whether a member is this load balancer. */
+    public boolean isSelf(Member member) {
+        return members.find(member).filter(KnownMember::isSelf).isPresent();
+    }
 
     /**
      * Tells a member whether it could add an application, or where that application is served.

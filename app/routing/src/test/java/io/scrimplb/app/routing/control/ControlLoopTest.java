@@ -12,6 +12,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
@@ -66,6 +67,7 @@ class ControlLoopTest {
     private final AtomicReference<Duration> ahead = new AtomicReference<>(Duration.ZERO);
 
     private volatile Set<String> known = Set.of();
+    private final List<ProxySpec> served = new CopyOnWriteArrayList<>();
     private volatile boolean servable;
     private List<SavedBackend> saved = List.of();
     private Set<InetSocketAddress> stopped = Set.of();
@@ -79,6 +81,11 @@ class ControlLoopTest {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {
                 return proxy.apply(spec);
+            }
+
+            @Override
+            public void served(Plan plan) {
+                served.add(plan.spec());
             }
 
             @Override
@@ -114,6 +121,23 @@ class ControlLoopTest {
     @AfterEach
     void close() {
         loop.close();
+    }
+
+    @Test
+    void aSpecCountsAsServedOnlyOnceClientsAreAccepted() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.change(registry -> registry.setAccepting(false)).join();
+        served.clear();
+
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), new Announcement(1, null, List.of(TestCluster.http("wiki", "wiki.test"))), FACTS);
+        loop.change(registry -> false).join();
+        assertThat(loop.spec().routes()).hasSize(1);
+        assertThat(served).isEmpty();
+
+        // No further spec follows.
+        loop.change(registry -> !registry.setAccepting(true)).join();
+        assertThat(served).singleElement().matches(spec -> spec.routes().size() == 1);
     }
 
     private static Member backend(int number) {

@@ -52,6 +52,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -172,6 +173,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private final TargetHosts hosts;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
+    private volatile BiConsumer<List<Application>, List<Application>> editListener = (before, after) -> {};
     private long lastNumber;
 
     ApplicationChanges(
@@ -188,6 +190,11 @@ public final class ApplicationChanges implements MembershipEvents {
         this.containers = containers;
         this.hosts = new TargetHosts(containers);
         this.cluster = cluster;
+    }
+
+    /** @param listener receives the definitions of a file and those that are about to replace them; must not block */
+    public void onEdit(BiConsumer<List<Application>, List<Application>> listener) {
+        editListener = listener;
     }
 
     public TargetHosts hosts() {
@@ -501,9 +508,13 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     void save(ApplicationFile file, String name) throws RefusedException {
+        List<Application> before =
+                files.find(name).map(ApplicationFile::applications).orElse(List.of());
+        editListener.accept(before, file.applications());
         try {
             files.save(file, name);
         } catch (IOException e) {
+            editListener.accept(file.applications(), before);
             throw new RefusedException("the running process cannot change " + file.path() + " (" + IoErrorText.text(e)
                     + "); change the file yourself");
         }

@@ -176,8 +176,8 @@ public final class ApplicationDocuments {
     private String save(DocumentKey key, Optional<ObjectNode> content, String expected, String author)
             throws RefusedException {
         try {
-            SaveResult saved =
-                    store.save(new Edit(key, content.map(ObjectNode::toString), Optional.of(expected), author, ""));
+            SaveResult saved = rules.save(
+                    store, new Edit(key, content.map(ObjectNode::toString), Optional.of(expected), author, ""));
             if (saved.replication().isUnsaved()) {
                 throw new RefusedException(saved.replication().message());
             }

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls the problem list and notifies webhooks when an incident begins and ends. Of the load balancers that have a
  * webhook, the oldest reports new incidents for the whole cluster. After it leaves, the next one reports the ongoing
- * incidents again. Thread-safe; never blocks.
+ * incidents again. Only a loss of protection is reported by each load balancer itself, if it has a webhook, so that a
+ * restart does not repeat the alert. Thread-safe; never blocks.
  */
 public final class Alerts implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Alerts.class);
@@ -188,7 +189,8 @@ public final class Alerts implements AutoCloseable {
         for (Member peer : view.others()) {
             ProblemReport report = reports.get(peer.id());
             if (report != null) {
-                TrackedProblem.group(peer, withReporters(report.problems(), backends, nameOf(peer)))
+                TrackedProblem.group(peer, withReporters(report.problems(), backends, nameOf(peer))).stream()
+                        .filter(tracked -> !(tracked.isLossOfProtection() && report.sendsAlerts()))
                         .forEach(tracked -> found.put(tracked.key(), tracked));
             }
         }
@@ -239,7 +241,7 @@ public final class Alerts implements AutoCloseable {
                         .isPresent();
             case LOAD_BALANCER_LOST ->
                 sources.shared().get().member(tracked.subject(), tracked.subject()) != AdminState.ENABLED;
-            case CERTIFICATE_NOT_RENEWED, PROBLEM -> false;
+            case CERTIFICATE_NOT_RENEWED, PROTECTION_LOST, PROBLEM -> false;
         };
     }
 

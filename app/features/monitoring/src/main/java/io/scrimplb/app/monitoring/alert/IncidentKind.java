@@ -12,6 +12,8 @@ enum IncidentKind {
     CERTIFICATE_NOT_RENEWED,
     /** A load balancer is not responding or has left the cluster unexpectedly. */
     LOAD_BALANCER_LOST,
+    /** Strangers can reach a route that was protected. No message tells of the end of such an incident. */
+    PROTECTION_LOST,
     /** Any other problem. */
     PROBLEM;
 
@@ -20,6 +22,7 @@ enum IncidentKind {
             case Subject.APPLICATION + ' ' + Problem.DOWN -> APPLICATION_LOST;
             case "certificate " + Problem.EXPIRY -> CERTIFICATE_NOT_RENEWED;
             case "load balancer " + Problem.AWAY -> LOAD_BALANCER_LOST;
+            case "protection " + Problem.OPENED -> PROTECTION_LOST;
             default -> PROBLEM;
         };
     }

@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
+import io.scrimplb.app.routing.loss.LossReports;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,6 +37,8 @@ final class IncidentTable {
     /** The time that a new process gets to find the problem of a saved incident again. */
     private static final Duration RESTART_GRACE = Duration.ofSeconds(30);
 
+    private static final Duration LOSS_DELAY = LossReports.SAME_MOMENT.plusSeconds(1);
+
     private enum State {
         PENDING,
         SENT,
@@ -59,6 +62,11 @@ final class IncidentTable {
             this.lastSeen = since;
         }
 
+        /** Returns when the alert is due. A loss of protection waits for the others that may join it. */
+        Instant due(Duration after) {
+            return since.plus(tracked.isLossOfProtection() && after.compareTo(LOSS_DELAY) < 0 ? LOSS_DELAY : after);
+        }
+
         AlertMessage beginning() {
             return new AlertMessage(tracked, since, Optional.empty());
         }
@@ -77,23 +85,31 @@ final class IncidentTable {
     List<AlertMessage> update(
             List<TrackedProblem> found, boolean isSender, Predicate<String> isConnected, Duration after, Instant now) {
         ended.removeIf(incident -> now.isAfter(incident.lastSeen.plus(QUOTA_PERIOD)));
+        Predicate<TrackedProblem> isOurs = tracked -> isSender
+                || (tracked.isLossOfProtection() && tracked.problem().reporter().isEmpty());
         for (TrackedProblem tracked : found) {
             Incident known = incidents.get(tracked.key());
             if (known != null) {
                 known.tracked = tracked;
                 known.lastSeen = now;
-            } else if (isSender) {
+            } else if (isOurs.test(tracked)) {
                 begin(tracked, after, now);
             }
         }
         incidents
                 .values()
-                .removeIf(incident -> incident.state == State.PENDING && !(isSender && incident.lastSeen.equals(now)));
+                .removeIf(incident -> incident.state == State.PENDING
+                        && !(isOurs.test(incident.tracked) && incident.lastSeen.equals(now)));
         List<AlertMessage> messages = new ArrayList<>();
         for (Incident incident : List.copyOf(incidents.values())) {
-            if (incident.state == State.PENDING && !now.isBefore(incident.since.plus(after))) {
+            if (incident.state == State.PENDING && !now.isBefore(incident.due(after))) {
                 incident.state = State.SENT;
                 messages.add(incident.beginning());
+            } else if (incident.tracked.isLossOfProtection()) {
+                // It is remembered for as long as a load balancer that is away could report it again.
+                if (now.isAfter(incident.lastSeen) && now.isAfter(incident.since.plus(LossReports.SHOWN_FOR))) {
+                    incidents.remove(incident.tracked.key());
+                }
             } else if (!now.isBefore(incident.lastSeen.plus(incident.hold).plus(after.dividedBy(2)))) {
                 incidents.remove(incident.tracked.key());
                 ended.add(incident);
@@ -109,7 +125,9 @@ final class IncidentTable {
 
     private void begin(TrackedProblem tracked, Duration after, Instant now) {
         String kind = tracked.problem().subject().kind();
-        if (tracked.kind() == IncidentKind.APPLICATION_LOST || usedQuota(kind) < QUOTA) {
+        if (tracked.kind() == IncidentKind.APPLICATION_LOST
+                || tracked.isLossOfProtection()
+                || usedQuota(kind) < QUOTA) {
             incidents.put(tracked.key(), new Incident(tracked, now, holdOf(tracked, after)));
             return;
         }

@@ -31,6 +31,10 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
         return kind.label() + ' ' + subject;
     }
 
+    boolean isLossOfProtection() {
+        return kind == IncidentKind.PROTECTION_LOST;
+    }
+
     /** Groups the problems of one load balancer, so that related problems cause only one alert. */
     static List<TrackedProblem> group(Member balancer, List<Problem> problems) {
         Map<String, List<Problem>> groups = problems.stream()
@@ -53,7 +57,12 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
         String condition = (problem.state() + ' ' + problem.key()).strip();
         String detail =
                 condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
-        return new TrackedProblem(kind, kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(), problem);
+        String id = switch (kind) {
+            case PROBLEM -> place + " " + detail;
+            case PROTECTION_LOST -> balancer.name() + " " + problem.key();
+            default -> subject.name();
+        };
+        return new TrackedProblem(kind, id, problem);
     }
 
     private static Problem combine(List<Problem> group) {

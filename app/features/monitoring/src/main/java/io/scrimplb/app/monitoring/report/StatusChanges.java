@@ -266,7 +266,7 @@ final class StatusChanges {
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {
             case Problem.DOWN -> problem.is(RoutingProblem.APPLICATION_DOWN);
-            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION, Problem.FULL -> true;
+            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION, Problem.FULL, Problem.OPENED -> true;
             default ->
                 problem.subject().kind().equals("certificate")
                         && !problem.state().isEmpty();

@@ -216,6 +216,51 @@ class AlertsTest {
         return requests.remove();
     }
 
+    private static Problem lossOf(String application) {
+        return RoutingProblem.PROTECTION_LOST
+                .of(arg("applications", application), arg("losses", "It lost the password."), arg("balancer", "lb"))
+                .withKey(application);
+    }
+
+    @Test
+    void aLossOfProtectionIsSentOnceAndIsNeverSolved() throws Exception {
+        recover();
+        problems.add(lossOf("wiki"));
+        untroubled.add("lb-0");
+        start(2, webhook(Format.JSON, null));
+
+        JsonNode alert = JSON.readTree(next().body());
+        assertThat(alert.path("kind").asText()).isEqualTo("protection-lost");
+        assertThat(alert.path("load-balancer").asText()).isEqualTo("lb-1");
+        advanceUntil(() -> Files.exists(state.resolve("lb-1/cluster/incidents.jsonl")));
+
+        stops.remove(1).run();
+        network.leave("lb-1");
+        advance(Duration.ofSeconds(10));
+        start("lb-1");
+        advance(Duration.ofSeconds(40));
+        problems.clear();
+        advance(Duration.ofSeconds(10));
+        clock.advance(Duration.ofDays(1));
+        advance(Duration.ofSeconds(10));
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void aLossOfProtectionAtALoadBalancerWithoutAWebhookIsSentByAnother() throws Exception {
+        recover();
+        problems.add(lossOf("wiki"));
+        untroubled.add("lb-0");
+        withoutWebhook.add("lb-1");
+        start(2, webhook(Format.JSON, null));
+
+        assertThat(JSON.readTree(next().body()).path("summary").asText()).isEqualTo("wiki lost protection");
+
+        network.leave("lb-1");
+        advance(Duration.ofSeconds(10));
+        assertThat(requests).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRestartNeitherRepeatsAnAlertNorLosesItsEnd(boolean foundAgain) throws Exception {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -174,6 +175,16 @@ final class StatusChangesTest {
         assertThat(changes(new Look(), ordered)).isEmpty();
         assertThat(changes(ordered, new Look().withoutCertificate(TestProblems.of("certificate", "was refused"))))
                 .containsExactly("certificate-failing, certificate a.test: was refused");
+    }
+
+    @Test
+    void aLossOfProtectionIsNeitherToldTwiceNorSolved() {
+        Look shown = new Look();
+        shown.problems.add(RoutingProblem.PROTECTION_LOST.of(
+                arg("applications", "wiki"), arg("losses", "It lost the password."), arg("balancer", "lb")));
+
+        assertThat(changes(new Look(), shown)).isEmpty();
+        assertThat(changes(shown, new Look())).isEmpty();
     }
 
     @Test
