@@ -667,7 +667,7 @@ class ProtectedPathsTest {
 
     private RawClient waitingRequest(String target) throws IOException {
         RawClient client = proxy.client().head("GET " + target + " HTTP/1.1", "Host: a.test");
-        await().until(() -> proxy.server().activeExchanges() > 0);
+        proxy.awaitQueued();
         return client;
     }
 

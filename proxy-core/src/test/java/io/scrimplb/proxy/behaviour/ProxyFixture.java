@@ -143,6 +143,12 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         awaitTimers(0);
     }
 
+    /** Waits until a request or session is in a queue. An exchange is active before it has looked for an endpoint. */
+    void awaitQueued() {
+        await().until(() ->
+                server().traffic().conditions().stream().anyMatch(application -> application.waiting() > 0));
+    }
+
     private boolean hasAttempted() {
         return server().traffic().endpoints().stream().anyMatch(endpoint -> endpoint.begun() > 0);
     }
