@@ -19,10 +19,8 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,13 +70,18 @@ final class DestinationCheck {
     /** The filters that the request must pass, without duplicates. */
     private final List<RequestFilter> filters = new ArrayList<>();
 
-    /** The names of the applications whose filters would apply if they had the request's server. */
-    private final Set<String> elsewhere = new HashSet<>();
+    /** The siblings that were found for each percent-encoded path that may be served. */
+    private final Map<String, Siblings.Found> siblingsByPath;
+
+    private final Siblings.Found siblingsOfUrl;
 
     private int passed;
 
-    private DestinationCheck(String forwarded) {
+    private DestinationCheck(
+            String forwarded, Map<String, Siblings.Found> siblingsByPath, Siblings.Found siblingsOfUrl) {
         this.forwarded = forwarded;
+        this.siblingsByPath = siblingsByPath;
+        this.siblingsOfUrl = siblingsOfUrl;
     }
 
     /** Creates the check for a request, or returns null without allocating if none is needed. */
@@ -89,15 +92,16 @@ final class DestinationCheck {
             FilteredRequest request,
             @Nullable RewrittenTarget target) {
         RequestPath rewritten = target == null ? null : target.path();
-        if (!isNeeded(route, routes, request, rewritten != null)) {
+        if (!isNeeded(route, routes, request.head(), rewritten != null || request.fromParent())) {
             return null;
         }
         RequestPath path = rewritten == null ? request.head().path() : rewritten;
         var protection = new PathProtection(route, routes, request, Map.of());
-        var check = new DestinationCheck(path.text());
+        var check = new DestinationCheck(
+                path.text(), protection.siblingsByPath(), protection.siblings().ofRequestedUrl());
 
         check.add(protection.of(path));
-        check.add(protection.ofRequestedUrl());
+        check.add(protection.filtersOf(check.siblingsOfUrl, request.head().path()));
         for (String name : shorterNames(path, route.upstream())) {
             check.add(protection.ofNameAlone(name));
         }
@@ -105,20 +109,29 @@ final class DestinationCheck {
             check.filters.add(
                     check.new FileQuery(route, routes, latestSnapshot, target == null ? null : target.host()));
         }
-        check.elsewhere.addAll(protection.applicationsElsewhere());
         return check;
     }
 
-    /** Returns whether a request might reach a restricted path through a rewrite, an index file or another spelling. */
-    private static boolean isNeeded(Route route, RouteTable routes, FilteredRequest request, boolean isRewritten) {
+    /** Returns the check of a request that needed none, and is sent to the application with the given path. */
+    static DestinationCheck none(RequestPath forwarded) {
+        return new DestinationCheck(
+                forwarded.text(), Map.of(forwarded.text(), Siblings.Found.NONE), Siblings.Found.NONE);
+    }
+
+    /**
+     * Returns whether a request might reach a restricted path through a rewrite, an index file or another spelling.
+     *
+     * @param mayBeRewritten whether a filter has rewritten the path, or a parent load balancer may have done so
+     */
+    private static boolean isNeeded(Route route, RouteTable routes, RequestHead head, boolean mayBeRewritten) {
         FilterChain own = route.filters();
         boolean mayHaveSubstitutes = mayHaveSubstitutes(route.upstream());
         if (own != null && own.protectsSomePaths() && (mayHaveSubstitutes || own.rewritesPaths())) {
             return true;
         }
-        return mayHaveSubstitutes || isRewritten || request.fromParent()
-                ? routes.mayHaveProtectedPart(request.head())
-                : routes.mayResembleProtectedPath(request.head());
+        return mayHaveSubstitutes || mayBeRewritten
+                ? routes.mayHaveProtectedPart(head)
+                : routes.mayResembleProtectedPath(head);
     }
 
     private static boolean mayHaveSubstitutes(Upstream upstream) {
@@ -196,19 +209,23 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether the check still holds for a request that has waited. It does not if the request's application now
-     * shares a server with a protected one that seemed to be elsewhere. That happens when two applications learn the new
-     * address of their container at different times.
+     * Returns whether this check is also enough under newer routes. It is not if a path has got a protected sibling
+     * meanwhile, for example because two applications have learnt the new address of their container at different times.
      */
-    boolean holdsFor(Upstream latest, Map<String, Upstream> latestUpstreams) {
-        return elsewhere.stream()
-                .map(latestUpstreams::get)
-                .noneMatch(other -> other != null && other.sharesProgramWith(latest));
+    boolean holdsFor(Route route, RouteTable routes, RequestHead head, boolean mayBeRewritten) {
+        if (!isNeeded(route, routes, head, mayBeRewritten)) {
+            return true;
+        }
+        var siblings = new Siblings(route, routes, head, Map.of());
+        return !siblings.ofRequestedUrl().protectsMoreThan(siblingsOfUrl)
+                && siblingsByPath.entrySet().stream()
+                        .noneMatch(path ->
+                                siblings.of(RequestPath.of(path.getKey())).protectsMoreThan(path.getValue()));
     }
 
     /** Returns this check's heap usage in bytes, counting only the part that grows with the request. */
     int keptBytes() {
-        return forwarded.length();
+        return siblingsByPath.keySet().stream().mapToInt(String::length).sum();
     }
 
     private void add(List<RequestFilter> protection) {
@@ -313,7 +330,7 @@ final class DestinationCheck {
                 add(protection.of(RequestPath.of(forwarded)));
             }
             paths.forEach(path -> add(protection.of(RequestPath.of(path))));
-            elsewhere.addAll(protection.applicationsElsewhere());
+            siblingsByPath.putAll(protection.siblingsByPath());
             return null;
         }
 

@@ -214,11 +214,11 @@ public final class EndpointSearch {
     /**
      * Queues the request, if possible, because no endpoint is available.
      *
+     * @param latest the result of {@link RoutedUrl#follow}
      * @return null if the request was queued, otherwise the error reply for the client
      */
     @Nullable
-    LocalReply waitOrGiveUp(Runnable wakeUp) {
-        Upstream latest = latestUpstream();
+    LocalReply waitOrGiveUp(@Nullable Upstream latest, Runnable wakeUp) {
         if (latest != null) {
             attempt.compareWith(latest);
         }
@@ -233,12 +233,6 @@ public final class EndpointSearch {
             return null;
         }
         return treeRetry.reply(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
-    }
-
-    /** Returns the application as of the latest snapshot, or null if it has been removed. */
-    @Nullable
-    Upstream latestUpstream() {
-        return resources.context().snapshot().upstreams().get(upstream().name());
     }
 
     /**
@@ -263,21 +257,17 @@ public final class EndpointSearch {
     /**
      * Returns the error reply for a queued request that must stop waiting, or null if the request may keep waiting.
      *
-     * @param destination the check that the request has passed, or null if it needed none
+     * @param latest the result of {@link RoutedUrl#follow}
      */
     @Nullable
-    LocalReply reasonToStopWaiting(@Nullable Upstream latest, @Nullable DestinationCheck destination) {
+    LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
         if (latest != null && attempt.hasWaitedForWithdrawal(latest)) {
             return lastFailure;
         }
         if (attempt.hasWaited()) {
             return treeRetry.reply(unavailable());
         }
-        if (latest == null || !latest.takesOverFrom(upstream())) {
-            return treeRetry.reply(LocalReply.NO_ENDPOINT);
-        }
-        if (destination != null
-                && !destination.holdsFor(latest, resources.context().snapshot().upstreams())) {
+        if (latest == null) {
             return treeRetry.reply(LocalReply.NO_ENDPOINT);
         }
         // Check for maintenance mode again, because it may have been enabled while the request was waiting.

@@ -72,6 +72,7 @@ public final class Exchange {
     private final Pool pool;
     private final ExchangeResources resources;
     private final RequestFacts facts = new RequestFacts();
+    private final RoutedUrl url = new RoutedUrl(facts);
     private final OutgoingRequest request = new OutgoingRequest();
     private final ExchangeProgress progress;
     private final ExchangeRecord accounting;
@@ -222,6 +223,7 @@ public final class Exchange {
         if (waiting != null) {
             hold(waiting);
         } else if (passes && upstream != null) {
+            url.remember(head, client().listener(), snapshot());
             forward(upstream, head, in);
         } else {
             // Discard the body of the rejected request. If all of it has already arrived, the connection can serve
@@ -248,12 +250,18 @@ public final class Exchange {
         if (held != waiting) {
             return;
         }
-        Upstream upstream = subrequestStream.findUpstream(resources.context().snapshot());
+        // A path query has the client's headers, so it goes only where the client's request may go.
+        boolean isPathQuery = subrequestStream.isPathQuery();
+        Upstream upstream = subrequestStream.findUpstream(
+                isPathQuery ? snapshot() : resources.context().snapshot());
         RequestHead head = upstream == null
                 ? null
                 : subrequestStream.begin(resources.loop().tick());
         if (upstream != null && head != null) {
             subrequest = pool.take();
+            if (isPathQuery) {
+                subrequest.url.remember(waiting.head(), client().listener(), snapshot());
+            }
             subrequest.beginSubrequest(upstream, subrequestStream, head);
         }
     }
@@ -450,16 +458,21 @@ public final class Exchange {
         if (next != null) {
             use(next);
         } else if (!search.isConnecting() && !search.awaitPort(this::useAgain)) {
-            LocalReply failure = search.waitOrGiveUp(this::recheckQueued);
+            LocalReply failure = search.waitOrGiveUp(latestUpstream(), this::recheckQueued);
             if (failure != null) {
                 reply(failure);
             }
         }
     }
 
+    /** Returns the application as of the latest snapshot, or null if the request must not follow it there. */
+    private @Nullable Upstream latestUpstream() {
+        return url.follow(search.upstream(), resources.context().snapshot());
+    }
+
     private void recheckQueued() {
-        Upstream latest = search.latestUpstream();
-        LocalReply failure = search.reasonToStopWaiting(latest, facts.destination);
+        Upstream latest = latestUpstream();
+        LocalReply failure = search.reasonToStopWaiting(latest);
         if (failure != null) {
             reply(failure);
         } else if (latest != null && search.takeTurn(latest)) {
@@ -958,6 +971,7 @@ public final class Exchange {
                 + (to == null ? 0 : to.codecBytes())
                 + (facts.stages == null ? 0 : facts.stages.heldBytes())
                 + request.keptBytes()
+                + url.keptBytes()
                 + accounting.keptBytes()
                 + (waiting == null ? 0 : waiting.heapBytes());
     }
@@ -1065,6 +1079,7 @@ public final class Exchange {
         client = null;
         snapshot = null;
         facts.drop();
+        url.clear();
         endpointBytes = 0;
         charge();
         from.forgetExchange();

@@ -114,6 +114,27 @@ public final class Snapshot {
         return null;
     }
 
+    /**
+     * Returns whether an upstream is the present one with the given name. A listener that was just closed keeps leading
+     * to the upstreams that it had, whose names may belong to other applications by now.
+     */
+    @SuppressWarnings("ReferenceEquality")
+    public boolean isCurrent(Upstream upstream, String name) {
+        return upstream == upstreams.get(name);
+    }
+
+    /** Returns a route by which clients reach an application on the request's host, or null if there is none. */
+    public @Nullable Route routeOnHost(String application, RequestHead head) {
+        for (RouteTable routes : ofClients) {
+            for (RouteTable.ListedRoute listed : routes.list(head.host())) {
+                if (isCurrent(listed.route().upstream(), application)) {
+                    return listed.route();
+                }
+            }
+        }
+        return null;
+    }
+
     /** All listeners, including those that were closed a moment ago. */
     public Set<ListenerHandle> listeners() {
         Set<ListenerHandle> all = new HashSet<>(http.keySet());

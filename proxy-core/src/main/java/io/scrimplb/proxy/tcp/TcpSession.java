@@ -74,6 +74,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     /** The task that retries routing. Null unless this session is waiting for a route update or an address list. */
     private @Nullable Runnable unrouted;
 
+    /** Finds the session's application in a snapshot, by its port or its TLS server name. */
+    private Function<Snapshot, @Nullable Upstream> lookUp = snapshot -> null;
+
     /** Bytes that arrived before there was a connection to an endpoint. */
     private ByteBuf early = Unpooled.EMPTY_BUFFER;
 
@@ -130,11 +133,12 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         this.client = client;
         loop.addToSweep(this);
         loop.memory().charge(Footprint.EXCHANGE);
-        route(client, lookUp);
+        this.lookUp = lookUp;
+        route(client);
     }
 
-    private void route(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
-        unrouted = context.routesExpired(loop.tick()) ? () -> route(client, lookUp) : null;
+    private void route(Channel client) {
+        unrouted = context.routesExpired(loop.tick()) ? () -> route(client) : null;
         if (unrouted != null) {
             return;
         }
@@ -147,7 +151,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
         InetSocketAddress from = ClientAddresses.of(client).client();
         if (from != null && to.awaitsList(from.getAddress(), host)) {
-            unrouted = () -> route(client, lookUp);
+            unrouted = () -> route(client);
             return;
         }
         upstream = to;
@@ -186,7 +190,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     /**
      * Called while the session waits for an endpoint. Connects if an endpoint has become available, or ends the session
-     * if the wait has timed out or its application is gone.
+     * if the wait has timed out or its application has lost the route.
      */
     private void recheck() {
         Channel from = client;
@@ -198,8 +202,11 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             end(ErrorCause.NO_ENDPOINT);
             return;
         }
-        Upstream now = context.snapshot().upstreams().get(before.name());
-        if (now == null || !now.takesOverFrom(before)) {
+        Snapshot latest = context.snapshot();
+        // A port for parents is closed while its application has no endpoint, and does not tell what the client asked
+        // for.
+        Upstream now = listener.forParents() ? latest.upstreams().get(before.name()) : lookUp.apply(latest);
+        if (now == null || !latest.isCurrent(now, before.name()) || !now.takesOverFrom(before)) {
             end(ErrorCause.NO_ENDPOINT);
         } else if (attempt.recheck(now)) {
             upstream = now;

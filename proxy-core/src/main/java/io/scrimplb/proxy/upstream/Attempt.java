@@ -224,11 +224,11 @@ public final class Attempt {
      * Checks whether endpoints have been added since this request was routed. If so, the request is allowed to wait for
      * {@link #recheck} instead of failing.
      *
-     * @param latest the application's newest configuration
+     * @param latest the application's newest configuration, which must {@linkplain Upstream#takesOverFrom take over}
      */
     public void compareWith(Upstream latest) {
         Upstream before = upstream;
-        if (before != null && before != latest && latest.takesOverFrom(before)) {
+        if (before != null && before != latest) {
             Set<Map.Entry<EndpointKey, String>> known = before.endpoints().stream()
                     .map(endpoint -> Map.entry(endpoint.key(), endpoint.version()))
                     .collect(Collectors.toSet());

@@ -297,17 +297,27 @@ class ProtectedPathsTest {
                 .containsExactly(RequestCounters.NO_APPLICATION));
     }
 
+    /** A deploy moves the site to another port, and leaves the application that protects its path where it was. */
+    @ParameterizedTest
+    @CsvSource({"/ADMIN, 403", "/index.php/admin, 403", "/admin./users, 403", "/Administration, /Administration"})
+    void anotherSpellingIsProtectedWhicheverServerItLeadsTo(String sent, String got) throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .upstream(application("admin", proxy.with(HttpEndpoint.named("old")), NOBODY))
+                .route("*", "/admin", "admin"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "/index.php/s/photo, /index.php/s/photo",
-        "/index.php/s/TOOL, /index.php/s/TOOL",
+        "/index.php/s/TOOL, 403",
         "/index.php/s/Private, /index.php/s/Private",
         "/index.php/s/private, 403",
         "/index.php/s/PRIVATE., 403",
         "/index.php/files, 403"
     })
-    void aPathThatOnlyResemblesAProtectedOneStaysOpenIfItHasItsOwnRouteOrProgram(String sent, String got)
-            throws IOException {
+    void aPathThatOnlyResemblesAProtectedOneStaysOpenIfItHasItsOwnRoute(String sent, String got) throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .filters(NOBODY)
                 .upstream(application("shares", endpoint))
@@ -729,11 +739,11 @@ class ProtectedPathsTest {
     /** Two applications of a container learn its new address at different times if one of them uses its host name. */
     @ParameterizedTest
     @CsvSource({
-        "old, new, new, new, /ADMIN, 503",
+        "old, new, new, new, /m/ADMIN, 503",
         "old, new, new, new, /m/admin, 503",
-        "new, old, new, new, /ADMIN, 503",
+        "new, old, new, new, /m/admin, 503",
         "old, new, new, new, /page, 200",
-        "old, other, new, other, /ADMIN, 200"
+        "old, other, new, other, /m/admin, 200"
     })
     void aRequestThatWaitsDoesNotFollowItsApplicationToTheServerOfAProtectedSibling(
             String openBefore, String adminBefore, String openAfter, String adminAfter, String sent, int status)
