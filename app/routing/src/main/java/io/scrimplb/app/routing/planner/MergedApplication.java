@@ -7,6 +7,7 @@ import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -14,6 +15,8 @@ import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.app.routing.rollout.SourceVersions;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
@@ -103,6 +106,16 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         return first.settings().filters().stream()
                 .anyMatch(filter -> filter.unconditional() instanceof RewriteSpec rewrite
                         && !rewrite.path().isEmpty());
+    }
+
+    /** Returns whether one of its own filters keeps strangers from a path. A deny list does not. */
+    boolean restricts(String path, List<FilterSpec> defaults) {
+        return first.settings().filters().stream()
+                .filter(filter -> filter.protection() == FilterSpec.Protection.ACCESS
+                        && !(filter.unconditional() instanceof DenySpec)
+                        && !defaults.contains(filter))
+                .anyMatch(filter -> !(filter instanceof ConditionalSpec conditional)
+                        || ProtectedPaths.cover(conditional.when().paths(), List.of(path)));
     }
 
     boolean sharesServerWith(List<Candidate> others) {

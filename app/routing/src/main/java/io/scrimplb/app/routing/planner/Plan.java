@@ -89,6 +89,7 @@ public final class Plan {
         }
         spec = listeners.toSpec(
                 specs, name -> !settings.knowsProtection() || lacksDefaults(name) || admitsLostProxy(name));
+        routes.reportPublicPaths();
         statuses = describeApplications();
         problems = findings.all();
         closedRoutes = routes.reopenable(admission.accepted());

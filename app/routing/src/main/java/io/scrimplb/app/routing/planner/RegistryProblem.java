@@ -201,6 +201,12 @@ public enum RegistryProblem implements ProblemCode {
             "Some requests for {name} get 503",
             "The protected route {url} of {holder} is closed, and so are the requests that {name} rewrites to its paths.",
             "Define {holder} again, or run 'scrimp reopen {url}' to open the route.")),
+    PATH_PUBLIC_ON_DOMAIN(warning(
+            Subject.APPLICATION,
+            "A protected path of {name} is public on another domain",
+            "{path} is public on {domains}, because {holder} protects it only on other domains of the same server.",
+            "Protect the path in {name} itself: set 'password', 'login' or 'allow', and add {path} to"
+                    + " 'protected-paths'. Or add {domains} to the 'domains' of {holder}.")),
     PORT_OPEN_TO_ALL(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",

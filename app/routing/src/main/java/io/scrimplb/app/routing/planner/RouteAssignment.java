@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -337,6 +338,53 @@ final class RouteAssignment {
                 && rival(route).isEmpty()) {
             closed.putIfAbsent(route, name);
             occupy(route);
+        }
+    }
+
+    /** Warns of each site that has a protected path on some of its domains, and serves it openly on others. */
+    void reportPublicPaths() {
+        record ProtectedPath(String site, String holder, String path) {}
+
+        Set<ProtectedPath> seen = new HashSet<>();
+        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
+        served.forEach((route, holder) -> {
+            String path = route.path();
+            if (route.kind() != Route.Kind.HTTP
+                    || path.equals("/")
+                    || !holder.first().isProtected()) {
+                return;
+            }
+            fallback(new Route(
+                            route.kind(),
+                            route.port(),
+                            route.host(),
+                            prefixes(path).get(1)))
+                    .filter(site -> !site.name().equals(holder.name())
+                            && seen.add(new ProtectedPath(site.name(), holder.name(), path))
+                            && (holder.first().onlyResponds() || site.sharesServerWith(holder.members()))
+                            && !site.restricts(path, defaults))
+                    .ifPresent(site -> reportPublicPath(site, holder, path));
+        });
+    }
+
+    private void reportPublicPath(MergedApplication site, MergedApplication holder, String path) {
+        List<String> domains = routesOf(site.name()).stream()
+                .map(own -> new Route(own.kind(), own.port(), own.host(), path))
+                .filter(route -> !closed.containsKey(route)
+                        && fallback(route)
+                                .filter(other -> other.name().equals(site.name()))
+                                .isPresent())
+                .map(Route::host)
+                .distinct()
+                .toList();
+        if (!domains.isEmpty()) {
+            findings.add(
+                    site,
+                    RegistryProblem.PATH_PUBLIC_ON_DOMAIN.about(
+                            site.name(),
+                            arg("path", path),
+                            arg("domains", Findings.listed(domains)),
+                            arg("holder", holder.name())));
         }
     }
 
