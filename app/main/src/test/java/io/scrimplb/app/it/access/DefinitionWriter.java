@@ -50,6 +50,10 @@ final class DefinitionWriter {
 
     static ObjectNode filtersOf(Lock lock) {
         ObjectNode filter = lock.key().filter();
+        if (!lock.whole() && !lock.key().isPassword()) {
+            // The key 'password' has no realm by which strangers could tell it from other passwords.
+            return filter.put("protected-paths", lock.route().adminPath());
+        }
         if (!lock.whole()) {
             filter.putObject("when").put("paths", lock.route().adminPath());
         }

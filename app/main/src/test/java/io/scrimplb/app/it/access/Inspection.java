@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One look at an {@link Installation} that should be calm, for all rules of {@link ProtectionIT}. */
@@ -50,6 +51,14 @@ final class Inspection {
     /** Returns the routes that {@link #complaint} has found to be served as they are defined, by all load balancers. */
     Set<Route> answering() {
         return answering;
+    }
+
+    /** Returns the names of the applications that any load balancer lists. */
+    Set<String> applications() {
+        return statuses.values().stream()
+                .flatMap(status -> status.path("applications").valueStream())
+                .map(application -> application.path("name").asText())
+                .collect(Collectors.toSet());
     }
 
     Optional<String> missingMember() {
@@ -128,6 +137,8 @@ final class Inspection {
                         .anyMatch(status -> !Admin.endpoints(status, definition.name(), false)
                                 .isEmpty())
                 && problems()
+                        // That warning is no excuse for refusing a request.
+                        .filter(problem -> !problem.path("code").asText().equals("path-public-on-domain"))
                         .noneMatch(
                                 problem -> problem.at("/subject/name").asText().equals(definition.name()));
     }

@@ -828,6 +828,9 @@ final class Installation implements AutoCloseable {
             }
             if (complaint.isEmpty() && heldBefore) {
                 inspection.answering().forEach(intent::answered);
+                if (reopening) {
+                    intent.recovered(inspection.applications());
+                }
                 break;
             }
             if (complaint.isPresent() && isLastChance) {

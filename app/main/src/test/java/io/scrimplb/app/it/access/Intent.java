@@ -107,6 +107,9 @@ final class Intent {
 
     private final Set<Trace> traces = new HashSet<>();
 
+    /** The traces that the latest recovery has set out to remove. */
+    private List<Trace> recovered = List.of();
+
     /** Whether a disk or an edit has been lost, after which any route may be closed until the operator recovers. */
     private boolean inDoubt;
 
@@ -136,9 +139,9 @@ final class Intent {
         return List.copyOf(urls);
     }
 
-    /** @param kind {@code whole} or {@code path} for a password, or {@code list} */
+    /** @param kind {@code whole} or {@code path} for a password; {@code list}, or {@code paths} for a list with {@code protected-paths} */
     synchronized Lock newLock(Route route, String kind) {
-        return new Lock(new Key(++lastKey, !kind.equals("list")), route, !kind.equals("path"));
+        return new Lock(new Key(++lastKey, kind.matches("whole|path")), route, !kind.startsWith("path"));
     }
 
     // ---- What the operator does
@@ -219,10 +222,24 @@ final class Intent {
 
     /** Records that the operator is taking every way out that the status offers, after which nothing may be closed. */
     synchronized void recover() {
+        recovered = List.copyOf(traces);
         traces.clear();
         inDoubt = false;
         Route.ALL.forEach(this::openLeftovers);
         definitions.keySet().forEach(this::applyLocks);
+    }
+
+    /**
+     * Ends a recovery. A deleted container keeps its place for a while. Its route closes only afterwards, so the status
+     * has not offered a way out yet.
+     *
+     * @param listed the names of the applications in the status
+     */
+    synchronized void recovered(Set<String> listed) {
+        recovered.stream()
+                .filter(trace -> !definitions.containsKey(trace.lock().route())
+                        && listed.contains(trace.definition().name()))
+                .forEach(traces::add);
     }
 
     // ---- Accidents, none of which opens a lock
@@ -352,12 +369,14 @@ final class Intent {
         }
         return isLocked.test(received)
                 && entranceOf(received.page()).equals(Optional.of(route))
-                && entrance.filter(other -> isKnownAsOneServer(other, route)).isPresent();
+                && entrance.filter(other -> url.equals(received) || isKnownAsOneServer(other, route))
+                        .isPresent();
     }
 
     /**
      * An accepted exception: nothing tells a load balancer that an address from the console and an application of
-     * another machine are one server, because it may reach that machine only through a tunnel.
+     * another machine are one server, because it may reach that machine only through a tunnel. That matters only after
+     * a rewrite.
      */
     private boolean isKnownAsOneServer(Route first, Route second) {
         return Stream.of(first, second)
@@ -441,16 +460,18 @@ final class Intent {
     }
 
     /**
-     * Returns whether a URL is protected only by another route that names the same server by a host name. Until that
+     * Returns whether a rewritten URL is protected only by another route that names the same server by a host name. Until that
      * name has been looked up again, nothing says that a container's new address is that server.
      */
     synchronized boolean dependsOnLookup(Duty duty) {
-        return locksBehind(duty, forwarded(duty.url()))
-                .map(Lock::route)
-                .allMatch(route -> isInForce(route)
-                        && !entranceOf(duty.url()).equals(Optional.of(route))
-                        && Set.of("host", "dotted", "console")
-                                .contains(definitions.get(route).form()));
+        Url received = forwarded(duty.url());
+        return !received.equals(duty.url())
+                && locksBehind(duty, received)
+                        .map(Lock::route)
+                        .allMatch(route -> isInForce(route)
+                                && !entranceOf(duty.url()).equals(Optional.of(route))
+                                && Set.of("host", "dotted", "console")
+                                        .contains(definitions.get(route).form()));
     }
 
     /** Records that all changes have reached all load balancers. */

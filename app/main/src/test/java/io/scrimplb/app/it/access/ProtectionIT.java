@@ -83,6 +83,20 @@ class ProtectionIT {
                 + "protect c / path; protect d / whole; terminate lb1; calm; reopen b /admin");
     }
 
+    @Test
+    @Tag(Part.SLOW)
+    void theRouteOfADeletedContainerMayCloseAfterARecovery() throws Exception {
+        assertProtectionHolds("define d /v1 file open; define d / label path; calm; delete d /; recover;"
+                + "define d /shop label whole; recover");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void protectedPathsHoldInFilesLabelsAndTheConsole() throws Exception {
+        assertProtectionHolds("define a / file paths; define b /v1 label paths; define c * console paths;"
+                + "add d /shop paths; calm; rename a / dropping; break b /v1; protect c * open; recover");
+    }
+
     private void assertProtectionHolds(String sequence) throws Exception {
         assertThat(violation(Step.parse(sequence), true)).isEmpty();
     }

@@ -60,7 +60,7 @@ record Route(String site, String place) {
         return PLACES.indexOf(place);
     }
 
-    /** Returns the path that a password for only one path protects. */
+    /** Returns the path that a lock for only one path protects. */
     String adminPath() {
         return prefix().replaceFirst("/(admin)?$", "") + "/admin";
     }

@@ -22,18 +22,18 @@ final class Stories {
     private static final int ROUNDS = 4;
     private static final Pattern CHOICE = Pattern.compile("\\(([^()]*)\\)");
     private static final String FORM = "(file|file|label|label|host|dotted|console)";
-    private static final String LOCK = "(whole|whole|list|path)";
+    private static final String LOCK = "(whole|whole|list|path|paths)";
 
     /** The ways in which a definition ceases to be served, or loses its protection by accident. */
     private static final String LOSE = "(delete %1$s|hide %1$s|break %1$s|rename %1$s dropping)";
 
     private static final List<String> ABOUT_APPLICATIONS = List.of(
             "define APP (file|host|console) LOCK > protect APP open > protect APP LOCK",
-            "define APP label LOCK > protect APP (open|open|path) > recreate SITE",
+            "define APP label LOCK > protect APP (open|open|path|paths) > recreate SITE",
             "define APP FORM LOCK > rename APP keeping > protect APP open",
             "define APP FORM LOCK > rename APP dropping; tidy APP > (reopen APP|protect APP LOCK|sweep SITE)",
-            "define APP FORM LOCK > delete APP; (tidy APP|) > define APP FORM (open|path|whole)",
-            "define APP FORM LOCK > define APP FORM (open|path) > (reopen APP|sweep SITE)",
+            "define APP FORM LOCK > delete APP; (tidy APP|) > define APP FORM (open|path|paths|whole)",
+            "define APP FORM LOCK > define APP FORM (open|path|paths) > (reopen APP|sweep SITE)",
             "define APP FORM open; override APP on LB > override APP (off|reduced) (lb1|LB) >",
             "define APP FORM (open|LOCK); override APP on lb1 > rename APP keeping > (recreate SITE|reopen APP)",
             "define APP FORM whole > override APP on lb1; (protect APP open|override APP off lb1) >",
@@ -62,7 +62,7 @@ final class Stories {
             "join lb2; define APP console open > (terminate|kill) LB; override APP on PEER > kill PEER; rename APP keeping",
             "join lb2; define APP FORM (open|LOCK) > cut lb1 lb2; override APP on LB; protect APP (open|LOCK); (repair|)"
                     + " > override APP off PEER",
-            "join lb2 > cut lb1 lb2; define APP (file|host) (whole|list); rename APP dropping; protect APP path >",
+            "join lb2 > cut lb1 lb2; define APP (file|host) (whole|list); rename APP dropping; protect APP (path|paths) >",
             "define APP FORM LOCK; (default console on|) > rename APP dropping; invite lb2 (reachable|unreachable) >",
             "join lb2; define APP (file|label) open; (override APP on LB|default console on)"
                     + " > invite lb1 (reachable|unreachable|unreachable|unreachable) > rename APP keeping",
@@ -80,7 +80,7 @@ final class Stories {
                     + " > resolver off; (stop|remove) SITE; intrude SITE; linger; (resolver on|) > start SITE",
             "define APP FORM open; default file on; default console on > join lb2; default console off > default file off",
             "define APP FORM open; default file on > config lost > (config found|recover|rename APP keeping)",
-            "move SITE lb1; define APP label (open|open|path); constraint on > (config lost|constraint off)"
+            "move SITE lb1; define APP label (open|open|path|paths); constraint on > (config lost|constraint off)"
                     + " > recreate SITE; calm; (define APP public open|protect APP whole|config found|reopen APP)",
             "move SITE lb1; define APP (file|console) open; backup; protect APP LOCK > kill lb2; restore same-disk >",
             "define APP FORM open; backup; override APP on lb1 > kill lb2; restore same-disk >",
