@@ -11,6 +11,8 @@ import io.scrimplb.proxy.upstream.Upstream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The compiled routes and filters of an HTTP listener in a snapshot. Immutable. */
@@ -60,6 +62,11 @@ public final class CompiledListener {
 
     public RouteTable routes() {
         return routes;
+    }
+
+    /** Returns the hosts and wildcards that are passed through to an upstream which passes a test. */
+    Stream<NameKey> passthroughHosts(Predicate<Upstream> test) {
+        return passthroughs == null ? Stream.empty() : passthroughs.hostsOf(route -> test.test(route.upstream()));
     }
 
     /** Returns the filters that run on every request before routing. */

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +89,13 @@ final class HostIndex {
             }
         }
         return found;
+    }
+
+    /** Returns the hosts and wildcards whose routes pass a test. */
+    Stream<NameKey> keysOf(Predicate<PathIndex> test) {
+        return table.entrySet().stream()
+                .filter(host -> test.test(host.getValue()))
+                .map(Map.Entry::getKey);
     }
 
     /**

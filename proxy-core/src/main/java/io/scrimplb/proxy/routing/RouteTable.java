@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,6 +117,14 @@ public final class RouteTable {
     public Collection<Route> routes(String host) {
         PathIndex paths = paths(host);
         return paths == null ? List.of() : paths.routes();
+    }
+
+    /** Returns the hosts and wildcards that have a route which passes a test. */
+    Stream<NameKey> hostsOf(Predicate<Route> test) {
+        Predicate<PathIndex> hasRoute = paths -> paths.routes().stream().anyMatch(test);
+        return Stream.concat(
+                hosts.keysOf(hasRoute),
+                Stream.ofNullable(anyHost).filter(hasRoute).map(paths -> NameKey.of(ANY_HOST)));
     }
 
     private @Nullable PathIndex paths(String host) {

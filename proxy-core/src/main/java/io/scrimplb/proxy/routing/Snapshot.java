@@ -135,6 +135,26 @@ public final class Snapshot {
         return null;
     }
 
+    /** Returns whether an application still has all TCP ports and TLS hosts by which clients reached it earlier. */
+    public boolean keepsSessionRoutes(String application, Snapshot earlier) {
+        return sessionRoutesOf(application).containsAll(earlier.sessionRoutesOf(application));
+    }
+
+    /** @param host null for a whole port */
+    private record SessionRoute(String listener, @Nullable NameKey host) {}
+
+    private Set<SessionRoute> sessionRoutesOf(String application) {
+        Set<SessionRoute> found = new HashSet<>();
+        sessions.forEach((listener, upstream) -> {
+            if (!listener.forParents() && isCurrent(upstream, application)) {
+                found.add(new SessionRoute(listener.name(), null));
+            }
+        });
+        http.forEach((listener, compiled) -> compiled.passthroughHosts(upstream -> isCurrent(upstream, application))
+                .forEach(host -> found.add(new SessionRoute(listener.name(), host))));
+        return found;
+    }
+
     /** All listeners, including those that were closed a moment ago. */
     public Set<ListenerHandle> listeners() {
         Set<ListenerHandle> all = new HashSet<>(http.keySet());

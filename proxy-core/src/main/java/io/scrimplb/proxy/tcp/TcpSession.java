@@ -77,6 +77,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     /** Finds the session's application in a snapshot, by its port or its TLS server name. */
     private Function<Snapshot, @Nullable Upstream> lookUp = snapshot -> null;
 
+    /** The snapshot in which the session last had its route. Null once it is connected. */
+    private @Nullable Snapshot routedIn;
+
     /** Bytes that arrived before there was a connection to an endpoint. */
     private ByteBuf early = Unpooled.EMPTY_BUFFER;
 
@@ -155,6 +158,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             return;
         }
         upstream = to;
+        routedIn = snapshot;
         to.counters().request(loop.index());
         attempt.setUpstream(to);
         connectTimeout = snapshot.connectTimeout(to);
@@ -203,15 +207,26 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             return;
         }
         Snapshot latest = context.snapshot();
-        // A port for parents is closed while its application has no endpoint, and does not tell what the client asked
-        // for.
-        Upstream now = listener.forParents() ? latest.upstreams().get(before.name()) : lookUp.apply(latest);
+        Upstream now = listener.forParents() ? followForParent(before, latest) : lookUp.apply(latest);
         if (now == null || !latest.isCurrent(now, before.name()) || !now.takesOverFrom(before)) {
             end(ErrorCause.NO_ENDPOINT);
         } else if (attempt.recheck(now)) {
             upstream = now;
             goOn(from, now);
         }
+    }
+
+    /**
+     * A port for parents is closed while its application has no endpoint, and does not tell what the client asked for. So
+     * the application must keep all its routes for clients.
+     */
+    @SuppressWarnings("ReferenceEquality")
+    private @Nullable Upstream followForParent(Upstream application, Snapshot latest) {
+        if (routedIn == null || (latest != routedIn && !latest.keepsSessionRoutes(application.name(), routedIn))) {
+            return null;
+        }
+        routedIn = latest;
+        return latest.upstreams().get(application.name());
     }
 
     private void connect(Channel client, Upstream to, Endpoint endpoint) {
@@ -235,6 +250,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                     return;
                 }
                 race.stop(true);
+                routedIn = null;
                 endpointAddress = endpoint.address();
                 connectNanos = loop.now() - first.begunNanos();
                 attempt.connected(endpoint, connectNanos);

@@ -17,7 +17,10 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.TcpListenerSpec;
+import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.address.NetworkSet;
@@ -223,6 +226,34 @@ class LostRouteTest {
 
         await().until(() -> server.connections() > 0 || hasGivenUp());
         assertThat(server.connections()).isEqualTo(connections);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, 0", "true, true, 1", "false, false, 0", "false, true, 1"})
+    void aSessionFromAParentWaitsWhileItsApplicationHasItsRoutes(boolean tls, boolean same, int connections)
+            throws IOException {
+        SpecBuilder before = SpecBuilder.bare()
+                .listener(new TcpListenerSpec(SpecBuilder.WEB, SpecBuilder.anyPort(), "wiki", Optional.of("")));
+        proxy.start(withSessionRoute(before.upstream(wiki()), tls, "wiki.test"));
+        proxy.server().admitParents(NetworkSet.ALL);
+        waiting(proxy.client().send("PROXY UNKNOWN\r\n"));
+
+        proxy.swap(
+                withSessionRoute(SpecBuilder.bare().upstream(wiki(successor)), tls, same ? "wiki.test" : "evil.test"));
+
+        await().until(() -> server.connections() > 0 || hasGivenUp());
+        assertThat(server.connections()).isEqualTo(connections);
+    }
+
+    /** @param route a host for TLS, or else the name of a port */
+    private static SpecBuilder withSessionRoute(SpecBuilder spec, boolean tls, String route) {
+        return tls
+                ? spec.https("clients", SpecBuilder.anyPort())
+                        .tls(new TlsSpec(
+                                List.of(),
+                                List.of(new PassthroughSpec("clients", route, "wiki")),
+                                TlsSpec.NONE.challenges()))
+                : spec.tcp(route, "wiki");
     }
 
     private boolean hasGivenUp() {
