@@ -144,7 +144,7 @@ record ContainerLabels(
                 .flatMap(labelled -> labelled.config().domains().stream())
                 .toList();
         boolean replacesTraefik = !fromTraefik || overrides(own, traefik);
-        Optional<String> diversion = traefikLabels.diversion().filter(label -> replacesTraefik);
+        Optional<String> diversion = traefikLabels.diversion(shared).filter(label -> replacesTraefik);
         Optional<String> lost = diversion
                 .or(() -> traefikLabels.restriction(config, shared, published).filter(label -> replacesTraefik))
                 .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));

@@ -328,25 +328,50 @@ final class TraefikLabels {
      * Names a label that sends the container's requests to another server, even if {@code traefik.enable} is false. That
      * server may be a login proxy, which forwards to the container only the requests that it admits.
      */
-    Optional<String> diversion() {
+    Optional<String> diversion(Shared shared) {
         return container.labels().entrySet().stream()
                 .filter(label -> diverts(
                         label.getKey().toLowerCase(Locale.ROOT),
-                        label.getValue().strip()))
+                        label.getValue().strip(),
+                        shared))
                 .map(Map.Entry::getKey)
                 .min(Comparator.naturalOrder());
     }
 
-    private boolean diverts(String label, String value) {
+    private boolean diverts(String label, String value, Shared shared) {
         Matcher router = ROUTER_KEY.matcher(label);
         Matcher service = SERVICE_LABEL.matcher(label);
         if (value.isEmpty() || value.endsWith("@internal")) {
             return false;
         }
         return router.matches()
-                ? router.group(2).equals("service") && !isOwnService(router.group(1), value)
+                ? router.group(2).equals("service") && leadsElsewhere(label, router.group(1), value, shared)
                 : service.matches()
                         && DIVERTING_SERVICE_KEY.matcher(service.group(2)).matches();
+    }
+
+    /** Returns whether the label for a router's service keeps some requests from the container. */
+    private boolean leadsElsewhere(String label, String protocol, String service, Shared shared) {
+        String router = label.split("\\.", -1)[3];
+        return !isOwnService(protocol, service)
+                && !(protocol.equals("http")
+                        && onlyRedirectsToTwin(all("routers").getOrDefault(router, Map.of()), shared));
+    }
+
+    /**
+     * Returns whether a plain HTTP router redirects to another with the same rule, which leads to the container. Its own
+     * service then gets no requests, and is often {@code noop@internal}.
+     */
+    private boolean onlyRedirectsToTwin(Map<String, String> router, Shared shared) {
+        boolean hasTwin = all("routers").values().stream()
+                .anyMatch(other -> other.containsKey("rule")
+                        && other.get("rule").equals(router.get("rule"))
+                        && serviceNames(other).stream().allMatch(service -> isOwnService("http", service)));
+        boolean redirects = middlewareNames(router).stream()
+                .anyMatch(name -> "noop@internal".equals(router.get("service"))
+                        || definitions(name, shared).stream()
+                                .anyMatch(found -> found.options().containsKey("redirectscheme.scheme")));
+        return hasTwin && redirects && !usesTls(router);
     }
 
     /** Returns whether the container's labels define a service, or Traefik creates it because they define none. */
@@ -429,7 +454,7 @@ final class TraefikLabels {
             case "entrypoints" -> http && !TraefikEntryPoints.isPublic(names(value), config);
             case "rule" -> TraefikRule.parse(value).isEmpty() && !isReplacedByOwnRoutes(value);
             case "tls.options" -> !value.equals("default");
-            case "service" -> !isOwnService(router.group(1), value);
+            case "service" -> leadsElsewhere(label, router.group(1), value, shared);
             case "priority", "tls.passthrough" -> false;
             default -> !HARMLESS.matcher(router.group(2)).matches();
         };

@@ -566,6 +566,23 @@ final class TraefikLabelsTest {
         assertRefused("may restrict access");
     }
 
+    private static final String REDIRECTING = " R.b.rule=Host(`a.test`) R.b.entrypoints=web R.b.middlewares=https"
+            + " traefik.http.middlewares.https.redirectscheme.scheme=https scrimp.domains=a.test R.b.service=";
+
+    @ParameterizedTest
+    @ValueSource(strings = {"noop@internal", "other@docker"})
+    void theServiceOfARouterThatRedirectsToItsTwinGetsNoRequests(String service) {
+        run("web", RULE + "R.a.entrypoints=websecure" + REDIRECTING + service);
+        assertThat(table.result(now, true).applications()).singleElement().matches(served -> !served.isClosed());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.a.rule=Host(`b.test`)", "R.a.rule=Host(`a.test`) R.b.tls=true"})
+    void aRedirectDoesNotExcuseAServiceThatMayGetTheRequests(String labels) {
+        run("web", labels + REDIRECTING + "login@docker");
+        assertRefused("may restrict access");
+    }
+
     @Test
     void aRouterMayNameTheServiceThatTraefikCreatesForItsContainer() {
         run("web", RULE + "R.a.service=web");
