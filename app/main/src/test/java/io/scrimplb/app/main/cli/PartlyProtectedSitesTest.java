@@ -1,6 +1,7 @@
 package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.testing.Part;
@@ -99,6 +100,24 @@ class PartlyProtectedSitesTest {
         balancer.command("add", "site", "--unset", "allow");
         assertThat(stranger("/admin")).containsOnly(200);
         assertThat(Files.readString(directory.resolve("apps.d/site.yaml"))).doesNotContain("protected-paths");
+    }
+
+    @Test
+    void addDoesNotLimitAPasswordInPassing() throws Exception {
+        Files.writeString(
+                directory.resolve("apps.d/site.yaml"),
+                "port: %d\ndomains: a.test\npassword: anna:%s\n".formatted(balancer.originPort(), HASH));
+        balancer.command("reload");
+        await().until(() -> stranger("/").equals(List.of(401)));
+
+        assertThat(balancer.refusal("add", "site", "--allow", OTHERS, "--protected-paths", "/admin"))
+                .contains("would also limit its password", "scrimp add site --protected-paths /admin");
+        assertThat(stranger("/")).containsOnly(401);
+
+        assertThat(balancer.command("add", "site", "--protected-paths", "/admin"))
+                .contains("password applies only to /admin");
+        balancer.command("add", "site", "--allow", OTHERS, "--protected-paths", "/admin");
+        assertThat(stranger("/", "/admin")).containsExactly(200, 403);
     }
 
     @Test

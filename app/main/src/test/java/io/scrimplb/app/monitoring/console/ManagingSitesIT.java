@@ -294,13 +294,13 @@ class ManagingSitesIT {
         addProtected("wiki");
         go("add");
         browser.type("[name=domains]", "wiki.test");
-        browser.type("[name=name]", "wiki-api");
         browser.click("[name=place][value=local]");
         browser.type("[name=target]", Integer.toString(machine.application()));
         browser.click("#more summary");
         browser.type("[name=path]", "/api");
 
         browser.awaitText("form", "does not get the protection of wiki");
+        browser.type("[name=name]", "wiki-api");
         browser.picture("path-below-protected-site");
         browser.press("Use the same protection");
         browser.awaitText("#yaml", "anna");

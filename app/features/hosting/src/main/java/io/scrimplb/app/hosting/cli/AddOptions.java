@@ -147,11 +147,26 @@ final class AddOptions {
         container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
         applyEverydayFlags(keys);
         if (!protectedPaths.get().isEmpty()) {
+            refuseLimitInPassing(flag, present, keys);
             keys.setProtectedPaths(protectedPathsAfter(present));
         } else if (keys.accessKeys().isEmpty()) {
             keys.unset(ProtectedPaths.NAME);
         }
         return keys;
+    }
+
+    /** Somebody who adds an allow list for a path does not mean to take the password from the other paths. */
+    private void refuseLimitInPassing(ApplicationFlag flag, JsonNode present, KeyChanges keys) {
+        List<String> unnamed =
+                keys.accessKeys().stream().filter(key -> given(key).isEmpty()).toList();
+        if (ProtectedPaths.in(present).isEmpty()
+                && !unnamed.isEmpty()
+                && unnamed.size() < keys.accessKeys().size()) {
+            throw usage(flag.name() + " was not changed: --protected-paths would also limit its "
+                    + String.join(" and ", unnamed) + ", and make its other paths public. If you want that, first run:"
+                    + " scrimp add " + QuotedText.forShell(flag.name()) + " --protected-paths "
+                    + QuotedText.forShell(String.join(",", protectedPaths.get())));
+        }
     }
 
     /** Describes each list to which the options have added, and the paths that they protect, after {@link #apply}. */

@@ -198,12 +198,13 @@ async function protectsPath({ name, protection = [], partly = [] }, path) {
  * Finds the first path of the form whose requests would otherwise go to a protected application.
  *
  * @param {Values} values
+ * @param {string} [edited] the name of the application, if it exists already
  * @returns {Promise<{ url: string, site: Api.Application } | null>}
  */
-async function protectedSiteAbove(values) {
+async function protectedSiteAbove(values, edited) {
   const { routes } = await read('routes');
   const others = routes
-    .filter(route => route.application !== values.name)
+    .filter(route => route.application !== edited)
     .map(({ application, host = '*', path = '/' }) => ({ application, host, path }))
     .sort((a, b) => b.host.replace('*', '').length - a.host.replace('*', '').length || b.path.length - a.path.length);
   for (const { host, path } of routesWithPath(values)) {
@@ -231,7 +232,8 @@ export function OpenPathNote({ values, set, start }) {
   useEffect(() => {
     if (!applies) return undefined;
     let isCurrent = true;
-    const lookUp = () => protectedSiteAbove(values).then(found => isCurrent && setAbove(found), notifyFailure);
+    const lookUp = () =>
+      protectedSiteAbove(values, start.application?.name).then(found => isCurrent && setAbove(found), notifyFailure);
     const timer = setTimeout(lookUp, TYPING);
     return () => {
       isCurrent = false;
