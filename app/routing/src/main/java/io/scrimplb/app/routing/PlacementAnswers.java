@@ -126,8 +126,9 @@ public final class PlacementAnswers implements MembershipEvents {
         CompletableFuture<Placement> stored =
                 reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
         if (inquiry.question() == Inquiry.Question.REMOVING && clearsOverridesFor(member, registry)) {
+            boolean mayEdit = !registry.isLimited(member);
             stored = stored.thenCompose(
-                    answer -> Worker.callOnce("clear-override", () -> clearOverride(member, inquiry, answer)));
+                    answer -> Worker.callOnce("clear-override", () -> clearOverride(member, mayEdit, inquiry, answer)));
         }
         var unused = stored.whenComplete((answer, failure) -> {
             waiting.remove(member.id());
@@ -150,9 +151,10 @@ public final class PlacementAnswers implements MembershipEvents {
                 .isPresent();
     }
 
-    private Placement clearOverride(Member asker, Inquiry inquiry, Placement answer) {
-        Optional<String> note =
-                overrides.get().clearAfterRemoval(inquiry.subject(), UntrustedText.identifier(asker.name(), 64));
+    private Placement clearOverride(Member asker, boolean mayEdit, Inquiry inquiry, Placement answer) {
+        Optional<String> note = overrides
+                .get()
+                .clearAfterRemoval(inquiry.subject(), UntrustedText.identifier(asker.name(), 64), mayEdit);
         if (note.isEmpty()) {
             return answer;
         }

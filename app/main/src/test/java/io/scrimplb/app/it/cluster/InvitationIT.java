@@ -153,6 +153,34 @@ class InvitationIT {
     }
 
     @Test
+    void aLimitedBackendDoesNotEndTheMaintenanceOfAnotherApplication() throws Exception {
+        fabric.server("guest", 11);
+        rig.applications(HomeServer.class, fabric, "guest", "127.0.0.1", "8081");
+        start("lb1", "lb").awaitLog("load balancer ready");
+        backend("guest", "--join", invite("lb1", "guest", "--domains", "guest.test"));
+        served("lb1", "guest");
+        fabric.output(
+                "lb1",
+                "curl",
+                "-sf",
+                "-X",
+                "PUT",
+                "-H",
+                "Content-Type: application/json",
+                "-d",
+                "{\"maintenance\": {}}",
+                "--unix-socket",
+                fabric.adminSocket("lb1", 9494),
+                "localhost/api/v1/config/applications/shop");
+
+        assertThat(command("guest", "remove", "shop")).contains("on a load balancer", "scrimp remove shop");
+        assertThat(fabric.api("lb1", "/api/v1/config/applications/shop")).contains("maintenance");
+
+        command("lb1", "remove", "shop");
+        assertThat(fabric.api("lb1", "/api/v1/config/applications/shop")).doesNotContain("maintenance");
+    }
+
+    @Test
     void aRevokedMachineStaysOutAfterARestoreOnTheSameDisk() throws Exception {
         fabric.server("vps", 11);
         rig.applications(HomeServer.class, fabric, "vps", "127.0.0.1", "8081");

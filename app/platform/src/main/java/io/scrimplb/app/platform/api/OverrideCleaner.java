@@ -40,6 +40,11 @@ public final class OverrideCleaner {
      * @return a note for the user, or empty if there was nothing to clear
      */
     public Optional<String> clearAfterRemoval(String name, String author) {
+        return clearAfterRemoval(name, author, true);
+    }
+
+    /** @param mayEdit false for a backend with a limited credential, which is only told what to do */
+    public Optional<String> clearAfterRemoval(String name, String author, boolean mayEdit) {
         Configuration current = store.current();
         String text = current.contents(DocumentSchema.APPLICATIONS).get(name);
         ObjectNode override = DocumentContent.read(text == null ? "{}" : text);
@@ -52,6 +57,9 @@ public final class OverrideCleaner {
         }
         var key = new DocumentKey(DocumentSchema.APPLICATIONS, name);
         String cleared = String.join(" and ", keys);
+        if (!mayEdit) {
+            return failure(key, cleared, "a limited backend cannot change it");
+        }
         var edit = new Edit(
                 key,
                 Optional.of(override.remove(keys).toString()),
@@ -71,7 +79,7 @@ public final class OverrideCleaner {
 
     private static Optional<String> failure(DocumentKey key, String keys, String reason) {
         String note = "the document " + key + " still has " + keys + " (" + reason + "); before you use the name again,"
-                + " run: scrimp remove " + QuotedText.forShell(key.name());
+                + " run on a load balancer: scrimp remove " + QuotedText.forShell(key.name());
         log.warn("{}", note);
         return Optional.of(note);
     }

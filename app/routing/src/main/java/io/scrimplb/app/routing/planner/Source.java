@@ -100,7 +100,7 @@ public record Source(
     }
 
     /** Returns whether the credential is limited to certain domains or ports. */
-    boolean isLimited() {
+    public boolean isLimited() {
         return !claims.allowsAllRoutes();
     }
 

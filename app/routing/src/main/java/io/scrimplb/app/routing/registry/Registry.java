@@ -701,6 +701,14 @@ public final class Registry {
                 clock.instant());
     }
 
+    /** Returns whether a member's credential is limited to certain domains or ports, or is not known. */
+    public boolean isLimited(Member member) {
+        return members.find(member)
+                .flatMap(known -> known.toSource(monotonicClock.instant()))
+                .map(Source::isLimited)
+                .orElse(true);
+    }
+
     private Optional<InquiryAnswer> answerTo(Member member) {
         return members.find(member)
                 .filter(known -> !known.isAbsent() && !known.isRevoked(admitted))
