@@ -241,9 +241,13 @@ public final class DefaultsCheck {
         return localHashes.isEmpty() && FileDefaults.binding(all(), own.id()).contains(other);
     }
 
-    /** A revision that is on its way closes nothing. It is not on its way if the peer has lost it, or cannot pass it on. */
+    /**
+     * A revision that is on its way closes nothing. It is not on its way if the peer has lost it, or cannot pass it on. A
+     * document in the database overrules one that a peer without the database has written.
+     */
     private boolean willNotArrive(Place shared, FileDefaults other) {
-        if (isSettledByDocument(shared)) {
+        boolean isStray = store == Store.DATABASE && lineage.stampMillis() > 0 && shared.isIn(Store.EMBEDDED);
+        if (isStray || isSettledByDocument(shared)) {
             return false;
         }
         long stamp = shared.origin().timeMillis();
@@ -253,8 +257,7 @@ public final class DefaultsCheck {
     }
 
     private boolean isInUnreadStore(Place shared) {
-        return store == Store.UNREAD
-                || shared.store().filter(theirs -> theirs != store).isPresent();
+        return store == Store.UNREAD || (store == Store.EMBEDDED && shared.isIn(Store.DATABASE));
     }
 
     /** A later revision is not enough, because it may have been written without knowledge of the filters. */

@@ -56,6 +56,10 @@ public record FileDefaults(
             return origin.kind() == Origin.Kind.DOCUMENT;
         }
 
+        boolean isIn(Store kind) {
+            return store.equals(Optional.of(kind));
+        }
+
         Place asLost() {
             return new Place(origin, hashes, audiences, summary, store, true);
         }

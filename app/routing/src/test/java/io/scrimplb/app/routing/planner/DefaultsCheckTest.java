@@ -152,7 +152,7 @@ class DefaultsCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"DATABASE, UNREAD", "DATABASE, EMBEDDED", "EMBEDDED, UNREAD", "EMBEDDED, DATABASE"})
+    @CsvSource({"DATABASE, UNREAD", "DATABASE, EMBEDDED", "EMBEDDED, UNREAD"})
     void aDocumentInAStoreThatWasNeverReadClosesUntilItArrivesOrIsReopened(Store theirs, Store ours) {
         servesWithDocument(ALLOW, 2);
         SharedConfig documents = shared.withStore(theirs);
@@ -187,6 +187,26 @@ class DefaultsCheckTest {
         shared = SharedConfig.EMPTY.withStore(ours);
 
         assertThat(serves()).isTrue();
+    }
+
+    @Test
+    void anEditAtAPeerThatLacksTheDatabaseClosesNobodyWhoReadsIt() {
+        servesWithDocument(OTHER_ALLOW, 5);
+        FileDefaults stray = own;
+        shared = SharedConfig.EMPTY.withStore(Store.DATABASE);
+        assertThat(serves()).as("the peer, once it has the database").isFalse();
+        FileDefaults repaired = own;
+        continueOnASecondLoadBalancer();
+        table = List.of(stray);
+
+        assertThat(serves()).isTrue();
+        table = List.of();
+        servesWithDocument(ALLOW, 2);
+        shared = shared.withStore(Store.DATABASE);
+        for (FileDefaults entry : List.of(stray, repaired)) {
+            table = List.of(entry);
+            assertThat(serves()).isTrue();
+        }
     }
 
     @Test
