@@ -54,4 +54,9 @@ public record Condition(
     public boolean needsHttp() {
         return readsPath() || !methods.isEmpty() || !headers.isEmpty();
     }
+
+    /** Returns whether nothing but {@code paths} limits the requests that match. */
+    public boolean readsOnlyPathPrefixes() {
+        return equals(new Condition(List.of(), paths, List.of(), List.of(), List.of(), List.of(), Map.of()));
+    }
 }

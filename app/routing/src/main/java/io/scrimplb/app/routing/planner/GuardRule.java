@@ -6,6 +6,7 @@ import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.proxy.spec.AccessSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 
@@ -60,7 +61,7 @@ final class GuardRule {
     /** Returns whether the operator has changed or removed a protection where it was set. */
     boolean isWithdrawn(Protection recorded) {
         if (recorded.layer() == Layer.OVERRIDE) {
-            // Guards has moved the record along with each revision that follows from it.
+            // The record has been moved to the current revision if that follows from it; see atCurrentRevision.
             return candidate.protections().stream()
                     .anyMatch(offered -> offered.source().equals(recorded.source())
                             && offered.timeMillis() == recorded.timeMillis());
@@ -136,12 +137,64 @@ final class GuardRule {
         return candidate.application().options().settings();
     }
 
+    /** A later revision is not enough, because it may have been written at a load balancer that had missed the protection. */
+    static boolean isRemovedFromOverride(RegistryPolicy policy, Protection protection) {
+        return protection.layer() == Layer.OVERRIDE
+                && lineage(policy, protection).descendsFrom(protection.timeMillis())
+                && policy.claims().operatorSettings(protection.source()).isPresent()
+                && currentHash(policy, protection).isEmpty();
+    }
+
+    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
+    static Protection atCurrentRevision(RegistryPolicy policy, Protection protection) {
+        if (protection.layer() != Layer.OVERRIDE
+                || currentHash(policy, protection).isEmpty()) {
+            return protection;
+        }
+        Lineage lineage = lineage(policy, protection);
+        boolean restored = lineage.stampMillis() > protection.timeMillis()
+                && currentHash(policy, protection).equals(protection.hash());
+        return restored || lineage.descendsFrom(protection.timeMillis())
+                ? protection.withTime(lineage.stampMillis())
+                : protection;
+    }
+
+    private static Lineage lineage(RegistryPolicy policy, Protection override) {
+        return policy.shared().overrideLineage(override.source());
+    }
+
+    private static String currentHash(RegistryPolicy policy, Protection override) {
+        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
+    }
+
     // ---- Replaced: a later definition or override has new filters, and every request is restricted.
 
     private boolean isReplaced(Protection recorded) {
+        return hasNewFilters(recorded) && isRestrictedBeyondDefaults(policy, candidate);
+    }
+
+    /**
+     * Returns whether a site may take over the guard of one of its paths, which it names in {@code protected-paths}. The
+     * protection of the whole site is not enough, because the path may have been meant for fewer users.
+     */
+    boolean takesOver(String path) {
+        return ownFilters(policy, candidate).stream().anyMatch(filter -> restrictsJust(path, filter))
+                && guard.stream()
+                        .allMatch(recorded -> isKept(recorded) || isWithdrawn(recorded) || hasNewFilters(recorded));
+    }
+
+    private static boolean restrictsJust(String path, FilterSpec filter) {
+        return filter instanceof ConditionalSpec conditional
+                && restrictEveryRequest(List.of(conditional.filter()))
+                && conditional.unless().isEmpty()
+                && conditional.when().readsOnlyPathPrefixes()
+                && conditional.when().paths().stream()
+                        .anyMatch(named -> named.equals(path) || named.equals(path + "/"));
+    }
+
+    private boolean hasNewFilters(Protection recorded) {
         return candidate.protections().stream()
-                        .anyMatch(offered -> offered.timeMillis() > recorded.timeMillis() && isNew(offered, recorded))
-                && restrictsEveryRequest(policy, candidate);
+                .anyMatch(offered -> offered.timeMillis() > recorded.timeMillis() && isNew(offered, recorded));
     }
 
     /**
@@ -156,11 +209,15 @@ final class GuardRule {
     }
 
     /** Returns whether a definition restricts every request, not counting the filters for all applications. */
-    static boolean restrictsEveryRequest(RegistryPolicy policy, Candidate candidate) {
+    static boolean isRestrictedBeyondDefaults(RegistryPolicy policy, Candidate candidate) {
+        return restrictEveryRequest(ownFilters(policy, candidate));
+    }
+
+    private static List<FilterSpec> ownFilters(RegistryPolicy policy, Candidate candidate) {
         List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
-        return restrictEveryRequest(candidate.settings().filters().stream()
+        return candidate.settings().filters().stream()
                 .filter(filter -> !defaults.contains(filter))
-                .toList());
+                .toList();
     }
 
     /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import java.time.Instant;
@@ -156,7 +155,7 @@ final class Guards {
             entry.protections = protections;
         }
         entry.requested = requested(route, first);
-        if (GuardRule.restrictsEveryRequest(policy, first)) {
+        if (GuardRule.isRestrictedBeyondDefaults(policy, first)) {
             entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
         }
     }
@@ -342,12 +341,18 @@ final class Guards {
     }
 
     /**
-     * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
-     * {@code /}. If its own source has also dropped the protection, the guard ends.
+     * Returns whether the requests of a guarded route that nobody defines may go to the application that covers it. They
+     * may if that application protects this very path, and then gets the guard. They also may if it is the route's own
+     * application, as when {@code /admin} is changed to {@code /}. If that has dropped its protection, the guard ends.
      */
-    boolean passToCovering(Route route, Candidate covering) {
+    boolean passToCovering(Route route, MergedApplication application) {
+        Candidate covering = application.first();
         Entry entry = entry(route);
         GuardRule rule = rule(covering, entry);
+        if (rule.takesOver(route.path())) {
+            recordServed(route, application, Set.of());
+            return true;
+        }
         boolean own = entry.application.equals(covering.name())
                 && entry.protections.stream()
                         .allMatch(required ->
@@ -364,38 +369,9 @@ final class Guards {
      */
     void liftForOverrides() {
         for (Entry entry : entries.values()) {
-            entry.protections.removeIf(this::isRemovedFromOverride);
-            entry.protections.replaceAll(this::atCurrentRevision);
+            entry.protections.removeIf(recorded -> GuardRule.isRemovedFromOverride(policy, recorded));
+            entry.protections.replaceAll(recorded -> GuardRule.atCurrentRevision(policy, recorded));
         }
-    }
-
-    /** A later revision is not enough, because it may have been written at a load balancer that had missed the protection. */
-    private boolean isRemovedFromOverride(Protection protection) {
-        return protection.layer() == Layer.OVERRIDE
-                && lineage(protection).descendsFrom(protection.timeMillis())
-                && policy.claims().operatorSettings(protection.source()).isPresent()
-                && currentHash(protection).isEmpty();
-    }
-
-    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
-    private Protection atCurrentRevision(Protection protection) {
-        if (protection.layer() != Layer.OVERRIDE || currentHash(protection).isEmpty()) {
-            return protection;
-        }
-        Lineage lineage = lineage(protection);
-        boolean restored = lineage.stampMillis() > protection.timeMillis()
-                && currentHash(protection).equals(protection.hash());
-        return restored || lineage.descendsFrom(protection.timeMillis())
-                ? protection.withTime(lineage.stampMillis())
-                : protection;
-    }
-
-    private Lineage lineage(Protection override) {
-        return policy.shared().overrideLineage(override.source());
-    }
-
-    private String currentHash(Protection override) {
-        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
     }
 
     /** Ends a route's guard. An absent definition would set it again, so that is removed too. */
@@ -431,7 +407,7 @@ final class Guards {
                                         .equals(candidate.definition().identity())
                                 || (required.timeMillis()
                                                 >= candidate.definition().timeMillis()
-                                        && GuardRule.restrictsEveryRequest(policy, candidate)))
+                                        && GuardRule.isRestrictedBeyondDefaults(policy, candidate)))
                         .forEach(required -> found.add(new OutdatedDefinition(
                                 candidate.definition(), policy.claims().tls().url(route), required)));
             }

@@ -349,8 +349,8 @@ public final class InquiryAnswer {
                 .filter(route -> !present || plan.closedRoutes().containsKey(route))
                 .sorted(Route.ORDER)
                 .map(plan.settings().policy().claims().tls()::url)
-                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen "
-                        + QuotedText.forShell(url) + "'")
+                .map(url -> url + " was protected, so it answers 503 until you define " + name
+                        + " again or run 'scrimp reopen " + QuotedText.forShell(url) + "'")
                 .limit(WireLimits.REPORT_LINES)
                 .toList();
         return new GuardChange(

@@ -257,7 +257,7 @@ public enum RegistryProblem implements ProblemCode {
                     "If the container replaces {holder}, {removal}. Otherwise, give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "{guarded} was served for {holder} with {protection}, and this definition has {offered}.{advice}",
-            "Give it the same protection. To serve it as it is, whether that is public or protected in another way,"
+            "Give it the same protection, including any password hash. To serve it as it is, whether that is public or protected in another way,"
                     + " run 'scrimp reopen {url}'.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),

@@ -275,7 +275,7 @@ final class RouteAssignment {
             boolean wanted = heldBack.containsKey(route) || invalid.contains(route);
             boolean covered = !wanted
                     && fallback(route)
-                            .filter(covering -> guards.passToCovering(route, covering.first()))
+                            .filter(covering -> guards.passToCovering(route, covering))
                             .isPresent();
             // A guard alone opens no port.
             if (!covered && (wanted || isOpen(ListenPort.of(route)))) {

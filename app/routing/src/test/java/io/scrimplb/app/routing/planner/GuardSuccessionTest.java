@@ -183,6 +183,46 @@ class GuardSuccessionTest {
         assertThat(run("one")).isEqualTo("site open");
     }
 
+    private static Application site(String protectedPaths, long time) {
+        String settings = "{\"allow\": \"198.51.100.0/24\", \"protected-paths\": [" + protectedPaths + "]}";
+        return file("site", "a.test/", settings, time);
+    }
+
+    /** Returns the name of the application that gets the protected URL, or 503. */
+    private String servedBy(Application site) {
+        return run("web", site).split(" ", -1)[0];
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSiteTakesOverTheProtectionOfAPathThatWasAnApplicationOfItsOwn(boolean removesFirst) {
+        run("one", ADMIN);
+        if (!removesFirst) {
+            assertThat(servedBy(site("\"/admin\"", 11))).isEqualTo("admin");
+        }
+        run("one");
+
+        assertThat(servedBy(site("\"/x\", \"/admin/\"", 12))).isEqualTo("site");
+        assertThat(cluster.registry.status().closedRoutes()).isEmpty();
+        assertThat(run("one", file("admin", URL, OPEN, 13)))
+                .as("the former source no longer opens the path")
+                .isEqualTo("503");
+        run("one");
+        assertThat(run("web", file("site", "a.test/", OPEN, 14))).isEqualTo("site open");
+    }
+
+    @Test
+    void aSiteDoesNotTakeOverAPathUnlessItHasNamedItSince() {
+        serveAndRemove("one", ADMIN);
+
+        assertThat(servedBy(site("\"/admin\"", 9))).isEqualTo("503");
+        assertThat(servedBy(site("\"/admin/users\", \"/administrator\"", 11))).isEqualTo("503");
+        assertThat(servedBy(file("site", "a.test/", OTHER_ALLOW, 12))).isEqualTo("503");
+        String forOneMethod = "{'filters': [{'allow': '::1', 'when': {'paths': '/admin', 'methods': 'POST'}}]}";
+        assertThat(servedBy(file("site", "a.test/", forOneMethod.replace('\'', '"'), 13)))
+                .isEqualTo("503");
+    }
+
     @Test
     void aPathStaysGuardedWhileAProtectedApplicationCoversIt() {
         run("one", ADMIN);
