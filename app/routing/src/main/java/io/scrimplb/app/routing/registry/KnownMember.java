@@ -193,8 +193,13 @@ final class KnownMember {
         Optional<Source> source = toSource(now);
         Optional<Source> ofContainers = sourceOfContainers(now);
         return announcement.applications().stream()
-                .flatMap(application -> (application.hasContainerAddress() ? ofContainers : source)
+                .flatMap(application -> (leadsToContainer(application) ? ofContainers : source)
                         .map(from -> new Definition(application, from)).stream());
+    }
+
+    /** A definition may also reach a container by its host name, without the engine's help. */
+    private static boolean leadsToContainer(Application application) {
+        return application.hasContainerAddress() || application.isOnContainerNetwork();
     }
 
     /**

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -278,6 +280,25 @@ class RegistryClusterEventsTest {
 
         cluster.joinBackends("web1");
         assertThat(cluster.announce("web1", Claims.UNLIMITED, announcement)).isTrue();
+        assertThat(cluster.endpoints("shop")).hasSize(1);
+    }
+
+    @Test
+    void aHostOnAContainerNetworkIsNotUsedUntilItsBackendHasAnnouncedItAgain() {
+        NamedEndpoint host = NamedEndpoint.of("shop:3000", null)
+                .at("10.0.0.77", AddressRange.parse("10.0.0.0/24").orElseThrow());
+        Application shop =
+                Definitions.file("shop", "shop.test/", Definitions.OPEN, 0).at(3000, host);
+        Announcement announcement = new Announcement(2, null, List.of(shop));
+        cluster.announce("web1", Claims.UNLIMITED, announcement);
+        assertThat(cluster.endpoints("shop")).hasSize(1);
+        cluster.leave("web1");
+        assertThat(cluster.endpoints("shop")).isEmpty();
+
+        cluster.joinBackends("web1");
+        assertThat(cluster.endpoints("shop")).isEmpty();
+
+        cluster.announce("web1", Claims.UNLIMITED, announcement);
         assertThat(cluster.endpoints("shop")).hasSize(1);
     }
 
