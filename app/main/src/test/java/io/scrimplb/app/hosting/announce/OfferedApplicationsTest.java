@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.TunnelMode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -41,7 +42,7 @@ final class OfferedApplicationsTest {
             new WatchedHosts(
                     this::lookUp,
                     OfferedApplications::chooseAddress,
-                    address -> Optional.empty(),
+                    address -> AddressRange.parse("127.17.0.0/16").filter(network -> network.contains(address)),
                     lookups,
                     Runnable::run,
                     Runnable::run),
@@ -121,6 +122,17 @@ final class OfferedApplicationsTest {
             assertThat(hostAfter("127.0.0.7")).isEqualTo("127.0.0.7");
             assertThat(hostAfter("127.0.0.7", "::1", "127.0.0.1")).isEqualTo("127.0.0.1");
         }
+    }
+
+    @Test
+    void aHostThatIsDefinedTwiceIsOnItsContainerNetworkBothTimes() throws IOException {
+        announcement.followHosts(() -> {});
+        add("api", "\"address\": \"api:80\"");
+        announcement.update(
+                "file", new ApplicationSource.Contents(announcement.defined().get("api"), List.of()));
+
+        assertThat(hostAfter("127.17.0.2")).isEqualTo("127.17.0.2");
+        assertThat(announcement.current().applications()).hasSize(2).allMatch(Application::isOnContainerNetwork);
     }
 
     @Test

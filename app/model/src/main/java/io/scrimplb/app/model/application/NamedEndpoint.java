@@ -55,6 +55,11 @@ public record NamedEndpoint(
         return new NamedEndpoint(name, host, network, true, container, unhealthy, capacity);
     }
 
+    /** Returns a copy with another name, which is shortened as in {@link #of}. */
+    public NamedEndpoint withName(String otherName) {
+        return new NamedEndpoint(of(otherName, host).name(), host, network, closed, container, unhealthy, capacity);
+    }
+
     public NamedEndpoint withUnhealthy(boolean fails) {
         return new NamedEndpoint(name, host, network, closed, container, fails, capacity);
     }

@@ -245,15 +245,18 @@ final class OfferedApplications {
         List<Application> distinct = new ArrayList<>();
         for (Application application : applications) {
             int count = counts.merge(application.identity(), 1, Integer::sum);
-            distinct.add(
-                    count == 1
-                            ? application
-                            : application.at(
-                                    application.applicationPort(),
-                                    NamedEndpoint.of(
-                                            application.endpointName() + "[" + count + "]", application.host())));
+            distinct.add(count == 1 ? application : numbered(application, count));
         }
         return distinct;
+    }
+
+    /** Changes only the endpoint's name, because the rest tells a load balancer how long to trust the address. */
+    private static Application numbered(Application application, int number) {
+        String name = application.endpointName() + "[" + number + "]";
+        NamedEndpoint endpoint = application.endpoint();
+        return application.at(
+                application.applicationPort(),
+                endpoint == null ? NamedEndpoint.of(name, null) : endpoint.withName(name));
     }
 
     private static Problem ofSource(String source, Problem problem) {
