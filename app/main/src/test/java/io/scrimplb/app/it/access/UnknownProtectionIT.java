@@ -82,9 +82,12 @@ class UnknownProtectionIT {
         containers.setEngine("lb1", false);
         awaitProblem("lb1", "engine.sock");
         assertThat(get("lb1", "/").body()).isEqualTo("aa /");
+        assertThat(hasAddress("lb1")).isTrue();
 
         containers.stop("aa");
         awaitStatus("lb1", "/", 503);
+        // A client's refused connection gives 503 too, possibly before the next probe of the address.
+        Waiting.promptly("a probe has failed", () -> !hasAddress("lb1"));
         containers.stop("bb");
         containers.start("bb");
         containers.start("aa");
@@ -340,6 +343,10 @@ class UnknownProtectionIT {
         Waiting.promptly(
                 path + " answers " + expected + " at " + balancer,
                 () -> get(balancer, path).status() == expected);
+    }
+
+    private boolean hasAddress(String balancer) throws Exception {
+        return members.status(balancer).path("applications").toString().contains(":" + containers.port);
     }
 
     private String problems(String balancer) throws Exception {
