@@ -162,10 +162,11 @@ final class AddOptions {
         if (ProtectedPaths.in(present).isEmpty()
                 && !unnamed.isEmpty()
                 && unnamed.size() < keys.accessKeys().size()) {
+            String paths = String.join(",", protectedPaths.get());
             throw usage(flag.name() + " was not changed: --protected-paths would also limit its "
                     + String.join(" and ", unnamed) + ", and make its other paths public. If you want that, first run:"
                     + " scrimp add " + QuotedText.forShell(flag.name()) + " --protected-paths "
-                    + QuotedText.forShell(String.join(",", protectedPaths.get())));
+                    + QuotedText.forShell(paths));
         }
     }
 
