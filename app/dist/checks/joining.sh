@@ -66,10 +66,34 @@ check_second_machine() {
   await "the application that has moved to the load balancer" has_endpoint shop
   await "the application of the first machine at the second load balancer" prints Hello get http://203.0.113.6/
   check_owners second
+  check_late_vpn
   quietly on server scrimp revoke second-backend
   quietly on server scrimp revoke second-lb
   shut_down second
   say "a stranger is refused; a pasted invitation starts the unit of a backend, and of a load balancer"
+}
+
+# The second load balancer boots a minute before its VPN is up.
+check_late_vpn() {
+  local booted
+  echo SCRIMP_BIND_ADDRESS=10.9.0.6 >"$work/second/root/etc/scrimplb/environment"
+  shut_down second
+  boot second
+  booted=$SECONDS
+  await "a site without the VPN" prints Hello get --header "Host: shop.test" http://203.0.113.6/
+  has "the status without the VPN" "bind-address 10.9.0.6 is not an address" "$(on second scrimp status || true)"
+  while ((SECONDS < booted + 60)); do
+    same "a site without the VPN" Hello "$(get --header "Host: shop.test" http://203.0.113.6/)"
+    same "the cluster port without the VPN" "" "$(on second ss -Hltn 'sport = 9999')"
+    sleep 1
+  done
+
+  connect second wg0 10.9.0.6/24 server wg0
+  ip -n server address add 10.9.0.5/24 dev wg0
+  await "the second machine's site at the first load balancer" has_endpoint shop
+  has "the cluster port with the VPN" 10.9.0.6 "$(on second ss -Hltn 'sport = 9999')"
+  same "restarts of the second load balancer" 0 "$(on second systemctl show --value --property NRestarts scrimplb)"
+  say "a machine whose VPN comes up a minute after the boot serves its sites meanwhile, and then joins"
 }
 
 check_backend_upgrade() {

@@ -20,7 +20,6 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TrustPort;
 import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.membership.announce.AnnouncementExchange;
-import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.MemberNetwork;
 import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.transport.RemoteMember;
@@ -76,6 +75,7 @@ public final class JGroupsMembership implements Membership {
     private final SeedDiagnosis diagnosis;
     private final ClusterStack stack;
     private final AtomicBoolean closing = new AtomicBoolean();
+    private final AtomicBoolean readingSeeds = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> joined = new CompletableFuture<>();
     private final ViewLog viewLog;
@@ -91,8 +91,7 @@ public final class JGroupsMembership implements Membership {
         this.spec = spec;
         this.network = network;
         this.viewLog = new ViewLog(spec.clusterName(), spec.role());
-        Member self = MemberAddress.decode(network.address()).orElseThrow();
-        this.dispatcher = new MembershipDispatcher(self, events, this::viewChanged);
+        this.dispatcher = new MembershipDispatcher(network.member(), events, this::viewChanged);
         this.seedReader = new SeedReader(
                 provider,
                 spec.role() == Role.LOAD_BALANCER && provider.store().isPresent(),
@@ -161,9 +160,38 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * The first half of {@link #start}: binds the port and builds the protocol stack.
+     * The first step of {@link #start}, for a member whose address may not exist yet: builds the protocol stack. The
+     * member neither listens nor connects until {@link #bind} and {@link #join} are called.
      *
-     * @param clock see {@link MemberNetwork#open}
+     * @param spec its addresses only serve to name this member until it is bound
+     */
+    public static JGroupsMembership create(
+            MembershipSpec spec, @Nullable Credentials credentials, SeedProvider seeds, MembershipEvents events)
+            throws MembershipException {
+        return create(spec, credentials, ProtocolVersions.OWN, System::nanoTime, seeds, events);
+    }
+
+    private static JGroupsMembership create(
+            MembershipSpec spec,
+            @Nullable Credentials credentials,
+            ProtocolVersions versions,
+            LongSupplier clock,
+            SeedProvider seeds,
+            MembershipEvents events)
+            throws MembershipException {
+        StartChecks.lookUpHostName(SafeMessages::install, clock).ifPresent(log::warn);
+        // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
+        if (credentials != null && spec.role() == Role.BACKEND) {
+            startThread("scrimp-rehearse", credentials::warmUp);
+        }
+        MemberNetwork network = MemberNetwork.create(spec, credentials, versions, clock);
+        return startOrRelease(spec, () -> new JGroupsMembership(spec, seeds, events, network), network::close);
+    }
+
+    /**
+     * Creates a member and binds its port.
+     *
+     * @param clock see {@link MemberNetwork#create}
      */
     static JGroupsMembership open(
             MembershipSpec spec,
@@ -173,18 +201,47 @@ public final class JGroupsMembership implements Membership {
             SeedProvider seeds,
             MembershipEvents events)
             throws MembershipException {
-        StartChecks.lookUpHostName(SafeMessages::install, clock).ifPresent(log::warn);
-        StartChecks.checkBindAddress(spec.bindAddress(), credentials != null);
-        // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
-        if (credentials != null && spec.role() == Role.BACKEND) {
-            startThread("scrimp-rehearse", credentials::warmUp);
+        JGroupsMembership membership = create(spec, credentials, versions, clock, seeds, events);
+        try {
+            membership.bind(spec);
+        } catch (MembershipException | RuntimeException | Error e) {
+            membership.close();
+            throw e;
         }
-        MemberNetwork network = MemberNetwork.open(spec, credentials, versions, clock);
-        return startOrRelease(spec, () -> new JGroupsMembership(spec, seeds, events, network), network::close);
+        return membership;
     }
 
-    /** The second half of {@link #start}. Closes this member if it fails. */
-    void join() throws MembershipException {
+    /**
+     * Lets a member that cannot be bound yet work as if it were cut off from the others. A load balancer gets a view
+     * that contains only itself, and {@link #whyIsolated} tells whether the seeds name any others.
+     */
+    public void standAlone() {
+        readSeeds();
+        if (spec.role() == Role.LOAD_BALANCER) {
+            dispatcher.publishSolitude();
+        }
+    }
+
+    private void readSeeds() {
+        if (readingSeeds.compareAndSet(false, true)) {
+            seedReader.start();
+        }
+    }
+
+    /**
+     * The second step of {@link #start}: binds the cluster port. May be repeated until it succeeds.
+     *
+     * @param at the spec given to {@link #create}, with the final addresses
+     * @throws MembershipException if the address is not allowed or the port is in use
+     */
+    public void bind(MembershipSpec at) throws MembershipException {
+        StartChecks.checkBindAddress(at.bindAddress(), network.trust().isPresent());
+        network.bind(at);
+        dispatcher.setSelf(network.member());
+    }
+
+    /** The last step of {@link #start}. Closes this member if it fails. */
+    public void join() throws MembershipException {
         boolean searching = startOrRelease(spec, this::joinInBackground, this::close);
         if (searching) {
             log.warn("starting without the cluster '{}'; still searching for it", spec.clusterName());
@@ -364,7 +421,7 @@ public final class JGroupsMembership implements Membership {
 
     /** Returns whether this is a load balancer that must start without its cluster. */
     private boolean joinInBackground() throws InterruptedException {
-        seedReader.start();
+        readSeeds();
         startThread("scrimp-join", this::keepJoining);
         return spec.role() == Role.LOAD_BALANCER && !joinsSoon();
     }

@@ -57,7 +57,6 @@ import org.slf4j.LoggerFactory;
 final class MembershipDispatcher implements Receiver, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(MembershipDispatcher.class);
 
-    private final Member self;
     private final MembershipEvents events;
     private final Consumer<ClusterView> whenViewChanged;
     private final AnnouncementExchange exchange;
@@ -70,6 +69,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private volatile @Nullable JChannel channel;
     private volatile Predicate<Address> suspected = address -> false;
     private volatile Function<UUID, @Nullable RemoteMember> peers = id -> null;
+    private volatile Member self;
     private volatile ClusterView view;
     private volatile boolean closed;
     /** This and the following fields are accessed only on the dispatcher's thread. */
@@ -112,6 +112,21 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         this.suspected = suspected;
         this.peers = peers;
         channel = attached;
+    }
+
+    /** Sets this member's final address, before it joins. Listeners learn of it with the next view. */
+    void setSelf(Member bound) {
+        self = bound;
+        view = new ClusterView(bound, List.of(bound), Set.of());
+    }
+
+    /** Tells the listeners that this member is alone, unless JGroups has delivered a view. */
+    void publishSolitude() {
+        run(() -> {
+            if (!joined) {
+                events.viewChanged(view);
+            }
+        });
     }
 
     /** Returns the executor of the dispatcher's thread. */

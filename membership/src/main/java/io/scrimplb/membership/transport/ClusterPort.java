@@ -8,10 +8,9 @@ import io.netty.channel.EventLoop;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipException.Reason;
 import io.scrimplb.membership.MembershipSpec;
-import java.io.IOException;
+import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +96,7 @@ final class ClusterPort {
 
     private static MembershipException refused(MembershipSpec spec, int last, @Nullable Throwable failure) {
         String at = spec.bindAddress().getHostAddress();
-        if (!assignable(spec.bindAddress())) {
+        if (!HostAddresses.canBind(spec.bindAddress())) {
             return new MembershipException(
                     Reason.ADDRESS_REFUSED,
                     "bind-address " + at + " is not an address of this machine: set bind-address to a local address",
@@ -109,14 +108,5 @@ final class ClusterPort {
                 "cluster " + ports + " on " + at
                         + " cannot be bound: stop the program that uses the port, or set 'port' to a different value",
                 failure);
-    }
-
-    private static boolean assignable(InetAddress address) {
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.bind(new InetSocketAddress(address, 0));
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
     }
 }

@@ -5,10 +5,11 @@ import io.scrimplb.membership.trust.VerifiedMember;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates this member's handshake messages, and decides which peers to accept and with which permissions. Immutable.
+ * Creates this member's handshake messages, and decides which peers to accept and with which permissions. Thread-safe.
  */
 final class JoinPolicy {
     /** Clock skew that is tolerated when checking token expiry. */
@@ -28,15 +29,15 @@ final class JoinPolicy {
 
     private final String cluster;
     private final ProtocolVersions versions;
-    private final ControlMessage.Self self;
+    private final Supplier<ControlMessage.Self> self;
     private final Clock clock;
 
     /**
      * @param cluster the cluster name
      * @param versions the protocol versions that this program supports
-     * @param self the local member
+     * @param self supplies the local member, whose address is final once the cluster port is bound
      */
-    JoinPolicy(String cluster, ProtocolVersions versions, ControlMessage.Self self, Clock clock) {
+    JoinPolicy(String cluster, ProtocolVersions versions, Supplier<ControlMessage.Self> self, Clock clock) {
         this.cluster = cluster;
         this.versions = versions;
         this.self = self;
@@ -45,7 +46,7 @@ final class JoinPolicy {
 
     /** Returns the first message to send on an outgoing connection. */
     ControlMessage hello() {
-        return new ControlMessage.Hello(versions, cluster, self);
+        return new ControlMessage.Hello(versions, cluster, self.get());
     }
 
     /**
@@ -55,7 +56,7 @@ final class JoinPolicy {
      * @param certificate see {@link ControlMessage.Welcome}
      */
     ControlMessage.Welcome welcome(ProtocolVersions theirs, byte @Nullable [] certificate) {
-        return new ControlMessage.Welcome(versions.common(theirs), self, certificate);
+        return new ControlMessage.Welcome(versions.common(theirs), self.get(), certificate);
     }
 
     /**
@@ -82,7 +83,7 @@ final class JoinPolicy {
     }
 
     private Decision decide(ControlMessage.Self other, @Nullable VerifiedMember proof) {
-        if (other.id().equals(self.id())) {
+        if (other.id().equals(self.get().id())) {
             return Decision.refuse(RefusalReason.ITSELF, "");
         }
         if (!MemberAddress.id(other.id(), other.role()).equals(other.id())) {

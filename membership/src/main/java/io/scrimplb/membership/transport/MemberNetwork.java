@@ -5,6 +5,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -54,9 +55,9 @@ public final class MemberNetwork implements AutoCloseable {
     private final EventLoop loop;
     private final TlsHandshakes handshakes;
     private final Optional<TrustMonitor> trust;
-    private volatile Channel server;
-    private final ControlMessage.Self self;
-    private final ExtendedUUID address;
+    private final UUID id;
+    private volatile @Nullable Channel server;
+    private volatile ExtendedUUID address;
     private final Connections connections;
     private final Connector connector;
     private final @Nullable Tunnels tunnels;
@@ -73,33 +74,35 @@ public final class MemberNetwork implements AutoCloseable {
             @Nullable Credentials credentials,
             ProtocolVersions versions,
             LongSupplier clock,
-            ClusterEventLoops group)
-            throws MembershipException {
+            ClusterEventLoops group) {
         this.versions = versions;
         this.clock = clock;
         this.group = group;
         this.loop = group.next();
         this.handshakes = new TlsHandshakes(credentials);
         this.trust = credentials == null ? Optional.empty() : Optional.of(new TrustMonitor(credentials));
-        this.server = ClusterPort.bind(spec, loop, this::accepted);
-        InetSocketAddress bound = (InetSocketAddress) server.localAddress();
-        InetAddress at = spec.advertiseAddress() == null ? spec.bindAddress() : spec.advertiseAddress();
-        int port = spec.advertisePort() == 0 ? bound.getPort() : spec.advertisePort();
         UUID unique = credentials == null ? UUID.randomUUID() : credentials.memberId();
-        UUID id = MemberAddress.id(unique, spec.role());
-        this.address = MemberAddress.create(id, spec.role(), spec.memberName(), new InetSocketAddress(at, port));
-        this.self = new ControlMessage.Self(
-                id, spec.role(), MemberAddress.decode(address).orElseThrow().name(), new InetSocketAddress(at, port));
+        this.id = MemberAddress.id(unique, spec.role());
+        // A member's address needs a port, even before the system has chosen one.
+        this.address = addressAt(spec, Math.max(1, spec.bindPort()));
         this.connections = new Connections(id, this::resumeSweeps);
         this.tunnels =
                 credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
-        JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC());
+        JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, this::self, Clock.systemUTC());
         ConnectionFactory factory = new ConnectionFactory(connections, policy, handshakes, trust, tunnels);
         this.connector = new Connector(loop, connections, factory, clock);
-        // Start accepting only now, because connections need all the fields above.
-        server.config().setAutoRead(true);
-        this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
-        loop.execute(() -> scheduleSweeps(false));
+        this.watch = new NetworkWatch(loop, connections);
+    }
+
+    private ExtendedUUID addressAt(MembershipSpec spec, int boundPort) {
+        InetAddress at = spec.advertiseAddress() == null ? spec.bindAddress() : spec.advertiseAddress();
+        int port = spec.advertisePort() == 0 ? boundPort : spec.advertisePort();
+        return MemberAddress.create(id, spec.role(), spec.memberName(), new InetSocketAddress(at, port));
+    }
+
+    private ControlMessage.Self self() {
+        Member member = member();
+        return new ControlMessage.Self(id, member.role(), member.name(), member.address());
     }
 
     /**
@@ -169,7 +172,7 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     private @Nullable MemberConnection connectionWith(Address member) {
-        return member instanceof org.jgroups.util.UUID id ? connections.with(MemberAddress.uuid(id)) : null;
+        return member instanceof org.jgroups.util.UUID other ? connections.with(MemberAddress.uuid(other)) : null;
     }
 
     /** Returns whether this address last led to ourselves, or to a member of the view that is still connected. */
@@ -193,35 +196,54 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Binds the first free port in the configured range and starts accepting connections from other members. Their
-     * messages are dropped until a transport is attached.
+     * Creates the network without a port. Until {@link #bind} succeeds, this member has the addresses of {@code spec},
+     * and must send nothing.
      *
      * @param credentials null for a cluster without a secret
      * @param versions the protocol versions that this program supports
      * @param clock a time source like {@link System#nanoTime}, on which the time limits for other members run out.
      *     Retries and periodic checks do not use it
-     * @throws MembershipException if the address does not belong to this machine, or no port is free
      */
-    public static MemberNetwork open(
-            MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, LongSupplier clock)
-            throws MembershipException {
+    public static MemberNetwork create(
+            MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, LongSupplier clock) {
         ClusterEventLoops group =
                 new ClusterEventLoops(1, new DefaultThreadFactory("scrimp-cluster", true), NioIoHandler.newFactory());
-        boolean opened = false;
+        boolean created = false;
         try {
             MemberNetwork network = new MemberNetwork(spec, credentials, versions, clock, group);
-            opened = true;
+            created = true;
             return network;
         } finally {
-            if (!opened) {
+            if (!created) {
                 group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
 
+    /**
+     * Binds the first free port in the configured range and starts accepting connections from other members. Their
+     * messages are dropped until a transport is attached. Call it until it succeeds, but not on the event loop.
+     *
+     * @param spec may differ from the one given to {@link #create} in its addresses and ports
+     * @throws MembershipException if the address does not belong to this machine, no port is free, or this network has
+     *     been closed
+     */
+    public synchronized void bind(MembershipSpec spec) throws MembershipException {
+        if (connections.closing()) {
+            throw new MembershipException(MembershipException.Reason.FAILED, "this member is stopping");
+        }
+        Channel bound = ClusterPort.bind(spec, loop, this::accepted);
+        server = bound;
+        address = addressAt(spec, ((InetSocketAddress) bound.localAddress()).getPort());
+        watch.watchListening(listenAddresses(spec));
+        // Start accepting only now, because the handshake names our address.
+        bound.config().setAutoRead(true);
+        loop.execute(() -> scheduleSweeps(false));
+    }
+
     /** Moves the cluster port to another local address. Must not be called on the event loop. */
     public synchronized void listenOn(InetAddress local) {
-        if (!connections.closing()) {
+        if (server != null && !connections.closing()) {
             server = ClusterPort.rebind(server, local, this::accepted);
         }
     }
@@ -229,6 +251,11 @@ public final class MemberNetwork implements AutoCloseable {
     /** Returns this member's JGroups address. */
     public ExtendedUUID address() {
         return address;
+    }
+
+    /** Returns this member as the others see it. */
+    public Member member() {
+        return MemberAddress.decode(address).orElseThrow();
     }
 
     /** Returns the tunnel support, or empty in a cluster without a secret. */
@@ -243,18 +270,18 @@ public final class MemberNetwork implements AutoCloseable {
 
     /** Returns the address to which other members connect. */
     public InetSocketAddress advertised() {
-        return self.address();
+        return member().address();
     }
 
     /** Returns the result of the last connection attempt to an address. */
     public DialResult dialResult(InetSocketAddress at) {
-        if (at.equals(self.address())) {
+        if (at.equals(advertised())) {
             return DialResult.of(DialResult.Outcome.ITSELF);
         }
         return connections.dials().result(at);
     }
 
-    /** Returns the clock that was passed to {@link #open}. */
+    /** Returns the clock that was passed to {@link #create}. */
     public LongSupplier clock() {
         return clock;
     }
@@ -295,7 +322,7 @@ public final class MemberNetwork implements AutoCloseable {
         watch.close();
         try {
             loop.submit(() -> {
-                        server.close();
+                        Optional.ofNullable(server).ifPresent(Channel::close);
                         connections.all().forEach(MemberConnection::closeOrderly);
                     })
                     .await(CLOSE_MILLIS);
@@ -368,7 +395,7 @@ public final class MemberNetwork implements AutoCloseable {
             }
             return;
         }
-        if (connections.closing() || at.equals(self.address()) || self.id().equals(to)) {
+        if (connections.closing() || at.equals(advertised()) || id.equals(to)) {
             return;
         }
         MemberConnection dialled = connector.dial(at);

@@ -33,7 +33,7 @@ final class NetworkWatch implements AutoCloseable {
     private final Connections connections;
     private final LostAddresses connected = new LostAddresses(HostAddresses::has);
     private final LostAddresses listening = new LostAddresses(HostAddresses::has);
-    private final Set<InetAddress> listenAddresses;
+    private volatile Set<InetAddress> listenAddresses = Set.of();
     private final AtomicBoolean checking = new AtomicBoolean();
     private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
         Thread created = new Thread(task, "scrimp-paths");
@@ -46,16 +46,21 @@ final class NetworkWatch implements AutoCloseable {
     private Set<InetAddress> checked = Set.of();
     private int sweeps;
 
-    /**
-     * @param listenAddresses the local addresses at which other members reach the cluster port; empty if the port is
-     *     bound to all addresses
-     */
-    NetworkWatch(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
+    NetworkWatch(EventLoop loop, Connections connections) {
         this.loop = loop;
         this.connections = connections;
-        this.listenAddresses = listenAddresses;
+    }
+
+    /**
+     * Starts watching the cluster port's addresses. Call it once, before the first {@link #sweep}.
+     *
+     * @param addresses the local addresses at which other members reach the cluster port; empty if the port is bound to
+     *     all addresses
+     */
+    void watchListening(Set<InetAddress> addresses) {
         // Record the initial state now, so that losing an address before the first check is noticed.
-        listening.check(listenAddresses);
+        listening.check(addresses);
+        listenAddresses = addresses;
     }
 
     /**

@@ -40,12 +40,11 @@ public final class ConnectionFuzz {
 
     private static MemberNetwork network(Credentials credentials) {
         try {
-            return MemberNetwork.open(
-                    new MembershipSpec(
-                            "test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
-                    credentials,
-                    ProtocolVersions.OWN,
-                    new StoppedClock());
+            var spec = new MembershipSpec(
+                    "test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
+            MemberNetwork network = MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+            network.bind(spec);
+            return network;
         } catch (MembershipException e) {
             throw new IllegalStateException(e);
         }

@@ -25,7 +25,7 @@ class JoinPolicyTest {
     private static final ProtocolVersions VERSIONS = new ProtocolVersions(2, 4, "5.5.7.Final");
 
     private final JoinPolicy policy =
-            new JoinPolicy("test", VERSIONS, self(OWN, Role.LOAD_BALANCER), Clock.fixed(NOW, ZoneOffset.UTC));
+            new JoinPolicy("test", VERSIONS, () -> self(OWN, Role.LOAD_BALANCER), Clock.fixed(NOW, ZoneOffset.UTC));
 
     private static ControlMessage.Self self(UUID id, Role role) {
         return new ControlMessage.Self(id, role, "web-1", new InetSocketAddress("10.1.2.3", 9_999));

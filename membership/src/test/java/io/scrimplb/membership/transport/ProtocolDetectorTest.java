@@ -22,11 +22,12 @@ class ProtocolDetectorTest {
     }
 
     private static MemberNetwork network(boolean secured, LongSupplier clock) throws Exception {
-        return MemberNetwork.open(
-                new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
-                secured ? TestCredentials.of(ClusterSecret.generate()) : null,
-                ProtocolVersions.OWN,
-                clock);
+        var spec =
+                new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
+        MemberNetwork network = MemberNetwork.create(
+                spec, secured ? TestCredentials.of(ClusterSecret.generate()) : null, ProtocolVersions.OWN, clock);
+        network.bind(spec);
+        return network;
     }
 
     @ParameterizedTest

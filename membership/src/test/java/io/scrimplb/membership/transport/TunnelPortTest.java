@@ -62,7 +62,8 @@ final class TunnelPortTest {
 
     private MemberNetwork member(Role role, Credentials credentials) throws Exception {
         MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
-        MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+        MemberNetwork network = MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+        network.bind(spec);
         networks.add(network);
         return network;
     }

@@ -7,6 +7,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.DatagramChannel;
@@ -50,6 +51,19 @@ public final class HostAddresses {
             return NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {
             return true;
+        }
+    }
+
+    /**
+     * Returns whether a socket can be bound to the address now. Unlike {@link #has}, this is false for an IPv6 address
+     * that is still being checked for duplicates, and true for an address that is only routed to this machine.
+     */
+    public static boolean canBind(InetAddress address) {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.bind(new InetSocketAddress(address, 0));
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 

@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
@@ -20,6 +21,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -41,6 +43,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private final BooleanSupplier ready;
     private final Metrics metrics;
     private final boolean replacing;
+    private LateAddresses lateAddresses = new LateAddresses();
     private boolean running;
     private volatile @Nullable DnsService service;
     private volatile long cachedUntilNanos = System.nanoTime();
@@ -69,16 +72,38 @@ public final class DnsFeature implements Feature, OwnNameServers {
     @Override
     public void open(FeatureContext context) {
         context.addProblems(() -> service == null ? List.of() : service.problems());
+        lateAddresses = context.lateAddresses();
         peers.onDemand(DnsService.TOPIC, this::activate);
     }
 
     @Override
     public synchronized void start() throws StartException {
         running = true;
+        if (dns.publishesRecords()) {
+            activate();
+        }
+        // The service keeps trying to open its port, and waits for a virtual IP by itself.
+        Optional<InetAddress> address = dns.server()
+                .map(server -> server.address().getAddress())
+                .filter(own -> !virtualAddresses().contains(own));
+        if (address.isEmpty() || isPresent(address.get())) {
+            checkPort();
+        }
+    }
+
+    private boolean isPresent(InetAddress address) throws StartException {
+        return lateAddresses
+                .use(address.getHostAddress(), "its name server does not answer", () -> {
+                    LateAddresses.requirePresent("dns.address", address);
+                    return address;
+                })
+                .isDone();
+    }
+
+    private void checkPort() throws StartException {
         try {
-            if (dns.publishesRecords()) {
-                activate();
-                Objects.requireNonNull(service).checkPort();
+            if (service != null) {
+                service.checkPort();
             }
         } catch (IOException e) {
             throw new StartException(
@@ -91,13 +116,16 @@ public final class DnsFeature implements Feature, OwnNameServers {
 
     private synchronized void activate() {
         if (running && service == null) {
-            List<InetAddress> virtual = config.section(VirtualIpConfig.class).stream()
-                    .flatMap(shared -> shared.addresses().stream())
-                    .map(VirtualIpConfig.Address::ip)
-                    .toList();
-            service = new DnsService(dns, virtual, cluster.get(), peers, ready, metrics);
+            service = new DnsService(dns, virtualAddresses(), cluster.get(), peers, ready, metrics);
             service.start(replacing);
         }
+    }
+
+    private List<InetAddress> virtualAddresses() {
+        return config.section(VirtualIpConfig.class).stream()
+                .flatMap(shared -> shared.addresses().stream())
+                .map(VirtualIpConfig.Address::ip)
+                .toList();
     }
 
     /**

@@ -130,7 +130,7 @@ public final class FleetModule implements FeatureModule {
                 config,
                 balancer.peers(),
                 balancer.roster(),
-                dns::canServe,
+                () -> dns.canServe() && !balancer.cluster().isCutOffByMissingAddress(),
                 () -> balancer.routing().registry().lostApplications(),
                 dns::addressesChanged,
                 balancer.proxy().traffic(),

@@ -118,6 +118,9 @@ public final class LoadBalancer implements RunningRole {
             proxy.close();
             throw e;
         }
+        if (replacing) {
+            balancer.core.context().lateAddresses().waitOnlyFor(handedOver.addresses());
+        }
         balancer.features.start(balancer.core.context());
         if (!replacing) {
             proxy.handover().closeUnused();
@@ -180,6 +183,11 @@ public final class LoadBalancer implements RunningRole {
     /** Returns this member's address in the cluster. */
     public InetSocketAddress clusterAddress() {
         return core.cluster().address();
+    }
+
+    /** Returns the local addresses that the configuration names, including those that the machine lacks. */
+    public Set<String> configuredAddresses() {
+        return core.context().lateAddresses().configured();
     }
 
     /** Returns the feature of the given type, if a module has added it. */

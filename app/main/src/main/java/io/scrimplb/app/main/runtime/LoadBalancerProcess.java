@@ -118,7 +118,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         Optional<RunningProcess> before = replaces ? find(state) : Optional.empty();
         LoadBalancer started = before.isPresent()
                 ? replace(config, before.get(), signals)
-                : start(config, new HandoverState(opened, List.of(), 0, 0), false);
+                : start(config, new HandoverState(opened, List.of(), 0, 0, Set.of()), false);
         LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
             ServiceManager.notifyReady(System.getenv());
@@ -354,7 +354,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 proxy.handover().offer(),
                 proxy.handover().ticketKeys(),
                 running.status().registry().served(),
-                running.status().registry().otherMembers());
+                running.status().registry().otherMembers(),
+                running.configuredAddresses());
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.scrimplb.app.platform.cluster;
 
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.ScrimpConfig;
-import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.LateAddresses;
+import io.scrimplb.app.platform.process.LateAddresses.MissingException;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
 public record ClusterAddress(
         InetAddress bind, int port, @Nullable InetAddress advertise, int advertisePort) {
     private static final Logger log = LoggerFactory.getLogger(ClusterAddress.class);
+    private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final String EVERY_IPV4 = "0.0.0.0";
     private static final String EVERY_IPV6 = "::";
     /**
@@ -45,16 +46,16 @@ public record ClusterAddress(
 
     /**
      * Determines the addresses to bind and to advertise. May block for several seconds with a resolver such as {@code
-     * ec2}. The resolver is used only if the member binds all addresses and {@code advertise-address} is not set.
+     * ec2}. The resolver is used only if neither {@code bind-address} nor {@code advertise-address} names an address.
+     *
+     * @throws MissingException if the machine does not have the configured address, or the resolver finds none
      */
-    public static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
-        return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role);
-    }
-
-    /** Determines the bind address and the advertised address from the given cluster settings. */
-    public static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
+    public static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws MissingException {
         InetAddress configured = config.bindAddress().orElse(null);
         InetAddress advertise = config.advertiseAddress().orElse(null);
+        if (configured != null) {
+            LateAddresses.requirePresent("bind-address", configured);
+        }
         InetAddress bind;
         if (!config.secured()) {
             bind = configured == null || configured.isAnyLocalAddress() ? privateAddress(resolver, role) : configured;
@@ -71,11 +72,31 @@ public record ClusterAddress(
         } else {
             boolean everywhere = configured == null || configured.isAnyLocalAddress();
             if (everywhere && advertise == null) {
-                advertise = resolve(resolver, role);
+                advertise = advertised(resolver, role);
             }
-            bind = configured == null ? everyAddressLike(advertise) : configured;
+            // Nobody connects to a backend. Its port only makes its address unique among the members on its machine.
+            InetAddress byDefault = role == Role.BACKEND ? LOOPBACK : everyAddressLike(advertise);
+            bind = configured == null ? byDefault : configured;
         }
         return new ClusterAddress(bind, config.portFor(role), advertise, config.advertisePort());
+    }
+
+    /** Returns the addresses by which a member is known until it has its real ones. They are not for binding. */
+    public static ClusterAddress provisional(ClusterConfig config, Role role) {
+        return new ClusterAddress(
+                singleAddress(config).orElse(LOOPBACK),
+                config.portFor(role),
+                config.advertiseAddress().orElse(null),
+                config.advertisePort());
+    }
+
+    /** Returns the value of the setting on which {@link #of} depends: the bind address, or else the resolver. */
+    static String setting(ClusterConfig config, String resolver) {
+        return singleAddress(config).map(InetAddress::getHostAddress).orElse(resolver);
+    }
+
+    private static Optional<InetAddress> singleAddress(ClusterConfig config) {
+        return config.bindAddress().filter(address -> !address.isAnyLocalAddress());
     }
 
     /**
@@ -91,12 +112,11 @@ public record ClusterAddress(
      * for details.
      */
     public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver, Role role) {
-        InetAddress configured = config.bindAddress().orElse(null);
-        if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
+        if (config.advertiseAddress().isPresent() || singleAddress(config).isPresent()) {
             return Optional.empty();
         }
         if (!config.secured()) {
-            return Optional.of(() -> Optional.of(privateAddress(resolver, role)));
+            return Optional.of(() -> findPrivateAddress(resolver, role));
         }
         return readsInterfaces(resolver) ? Optional.of(() -> find(resolver)) : Optional.empty();
     }
@@ -114,8 +134,24 @@ public record ClusterAddress(
         }
     }
 
-    /** Returns the address to bind in a cluster without a secret. A load balancer follows its resolver if it can. */
-    private static InetAddress privateAddress(String resolver, Role role) {
+    private static Optional<InetAddress> findPrivateAddress(String resolver, Role role) {
+        try {
+            return Optional.of(privateAddress(resolver, role));
+        } catch (MissingException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns the address to bind in a cluster without a secret. A load balancer follows its resolver if it can.
+     *
+     * @throws MissingException if the resolver names an interface without an address. Another interface may lead to a
+     *     network in which not everybody may join
+     */
+    private static InetAddress privateAddress(String resolver, Role role) throws MissingException {
+        if (followsResolver(resolver, role) && resolver.startsWith("interface:")) {
+            resolve(resolver);
+        }
         return (followsResolver(resolver, role) ? privateAddressOf(resolver) : Optional.<InetAddress>empty())
                 .orElseGet(PrivateAddresses::firstPrivate);
     }
@@ -164,8 +200,11 @@ public record ClusterAddress(
 
     /** Returns a copy that binds only 127.0.0.1. */
     public ClusterAddress withLoopbackBind() {
-        return new ClusterAddress(
-                new InetSocketAddress("127.0.0.1", port).getAddress(), port, advertise, advertisePort);
+        return withBind(LOOPBACK);
+    }
+
+    ClusterAddress withBind(InetAddress other) {
+        return new ClusterAddress(other, port, advertise, advertisePort);
     }
 
     /** Returns the wildcard address of the same IP family as the advertised address. Defaults to IPv4. */
@@ -174,21 +213,25 @@ public record ClusterAddress(
                 .orElseThrow();
     }
 
-    private static InetAddress resolve(String resolver, Role role) throws StartException {
+    private static InetAddress advertised(String resolver, Role role) throws MissingException {
+        InetAddress found = resolve(resolver);
+        // Warn that other machines cannot reach a loopback address. Skip the warning on a backend, which has a
+        // separate check for this problem.
+        if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
+            log.warn(
+                    "address detection (resolver {}) found only {}, so members on other machines cannot reach"
+                            + " this machine; set advertise-address to an address that they can reach",
+                    resolver,
+                    found.getHostAddress());
+        }
+        return found;
+    }
+
+    private static InetAddress resolve(String resolver) throws MissingException {
         try {
-            InetAddress found = AddressResolver.parse(resolver).resolve();
-            // Warn that other machines cannot reach a loopback address. Skip the warning on a backend, which has a
-            // separate check for this problem.
-            if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
-                log.warn(
-                        "address detection (resolver {}) found only {}, so members on other machines cannot reach"
-                                + " this machine; set advertise-address to an address that they can reach",
-                        resolver,
-                        found.getHostAddress());
-            }
-            return found;
+            return AddressResolver.parse(resolver).resolve();
         } catch (AddressException e) {
-            throw new StartException(StartException.Kind.CONFIGURATION, e.getMessage() + "; or set advertise-address");
+            throw new MissingException(String.valueOf(e.getMessage()));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.cluster;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.SeedSourceConfig;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.io.Sha256;
@@ -28,7 +29,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,30 +56,98 @@ public final class ClusterSetup {
         }
     }
 
-    /** Joins the cluster. A human-chosen secret goes through key stretching first, which takes up to half a second. */
-    public static Membership join(
-            ClusterIdentity identity, Role role, ClusterAddress placement, SeedProvider seeds, MembershipEvents events)
+    /**
+     * A member that has been started.
+     *
+     * @param bound completes when the cluster port is open. Until then, the member is cut off from all others
+     */
+    public record Started(Membership membership, CompletableFuture<ClusterAddress> bound) {}
+
+    /**
+     * Joins the cluster now, or as soon as the machine has the configured address. A human-chosen secret goes through
+     * key stretching first, which takes up to half a second.
+     *
+     * @param choice may change the address that the configuration gives
+     */
+    public static Started join(
+            ClusterIdentity identity,
+            Role role,
+            String resolver,
+            UnaryOperator<ClusterAddress> choice,
+            SeedProvider seeds,
+            MembershipEvents events,
+            LateAddresses addresses)
             throws StartException {
-        MembershipSpec spec = new MembershipSpec(
+        ClusterConfig config = identity.original();
+        JGroupsMembership member;
+        try {
+            MembershipSpec provisional = spec(identity, role, ClusterAddress.provisional(config, role));
+            member =
+                    JGroupsMembership.create(provisional, identity.credentials().orElse(null), seeds, events);
+        } catch (MembershipException e) {
+            throw failure(e);
+        }
+        try {
+            String consequence = role == Role.BACKEND
+                    ? "it cannot reach the load balancers that it announces its applications to"
+                    : "it is cut off from the other machines, and serves the applications that it can reach";
+            CompletableFuture<ClusterAddress> bound =
+                    addresses.use(ClusterAddress.setting(config, resolver), consequence, () -> {
+                        ClusterAddress place = choice.apply(ClusterAddress.of(config, resolver, role));
+                        connect(member, spec(identity, role, place));
+                        return place;
+                    });
+            if (!bound.isDone()) {
+                member.standAlone();
+            }
+            return new Started(member, bound);
+        } catch (StartException | RuntimeException | Error e) {
+            member.close();
+            throw e;
+        }
+    }
+
+    private static void connect(JGroupsMembership member, MembershipSpec spec) throws StartException {
+        try {
+            member.bind(spec);
+            member.join();
+        } catch (MembershipException e) {
+            throw failure(e);
+        }
+    }
+
+    /** Joins the cluster at an address that the machine has. */
+    static Membership joinAt(
+            ClusterIdentity identity, Role role, ClusterAddress place, SeedProvider seeds, MembershipEvents events)
+            throws StartException {
+        try {
+            return JGroupsMembership.start(
+                    spec(identity, role, place), identity.credentials().orElse(null), seeds, events);
+        } catch (MembershipException e) {
+            throw failure(e);
+        }
+    }
+
+    private static MembershipSpec spec(ClusterIdentity identity, Role role, ClusterAddress place) {
+        return new MembershipSpec(
                 identity.original().name(),
                 role,
                 identity.name(),
-                placement.bind(),
-                placement.port(),
-                role == Role.BACKEND && placement.port() != 0 ? BACKEND_PORT_RANGE : 0,
-                placement.advertise(),
-                placement.advertisePort());
-        try {
-            return JGroupsMembership.start(spec, identity.credentials().orElse(null), seeds, events);
-        } catch (MembershipException e) {
-            throw new StartException(
-                    switch (e.reason()) {
-                        case PORT_TAKEN -> StartException.Kind.PORT;
-                        case ADDRESS_REFUSED -> StartException.Kind.CONFIGURATION;
-                        case FAILED -> StartException.Kind.FAILED;
-                    },
-                    String.valueOf(e.getMessage()));
-        }
+                place.bind(),
+                place.port(),
+                role == Role.BACKEND && place.port() != 0 ? BACKEND_PORT_RANGE : 0,
+                place.advertise(),
+                place.advertisePort());
+    }
+
+    private static StartException failure(MembershipException e) {
+        return new StartException(
+                switch (e.reason()) {
+                    case PORT_TAKEN -> StartException.Kind.PORT;
+                    case ADDRESS_REFUSED -> StartException.Kind.CONFIGURATION;
+                    case FAILED -> StartException.Kind.FAILED;
+                },
+                String.valueOf(e.getMessage()));
     }
 
     /** Returns a mutable map of the cluster threads by name. */

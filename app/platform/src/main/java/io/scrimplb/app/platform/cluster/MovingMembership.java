@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.cluster;
 
 import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
@@ -24,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +46,6 @@ public final class MovingMembership implements Membership {
         Membership at(InetAddress address) throws StartException;
     }
 
-    private final AdvertisedAddress own;
     private final Joining joining;
     private final Runnable moved;
     /**
@@ -60,52 +61,60 @@ public final class MovingMembership implements Membership {
 
     private volatile Membership current;
     private volatile boolean closed;
-    private final AddressWatcher watcher;
+    private volatile @Nullable AddressWatcher watcher;
 
-    MovingMembership(Membership first, AdvertisedAddress own, Joining joining, Runnable moved) {
+    MovingMembership(Membership first, Joining joining, Runnable moved) {
         this.current = first;
-        this.own = own;
         this.joining = joining;
         this.moved = moved;
         for (int i = 0; i < first.threads().size(); i++) {
             threads.add(new FollowingThread(i));
         }
-        this.watcher = AddressWatcher.quiet(own, this::move);
+    }
+
+    /** Starts following the host's address. Call it once, when the first cluster port is open. */
+    synchronized void follow(AdvertisedAddress own) {
+        if (!closed) {
+            watcher = AddressWatcher.quiet(own, address -> move(own, address));
+        }
     }
 
     /**
      * Joins the cluster as a load balancer. If the cluster has no secret and no address is configured, the member
      * rejoins automatically whenever the host's address changes.
      *
+     * @param choice see {@link ClusterSetup#join}
      * @param moved called after each move to a new address
      */
-    public static Membership join(
+    public static ClusterSetup.Started join(
             ScrimpConfig config,
             ClusterIdentity identity,
-            ClusterAddress place,
+            UnaryOperator<ClusterAddress> choice,
             SeedProvider seeds,
             MembershipEvents events,
+            LateAddresses addresses,
             Runnable moved)
             throws StartException {
-        Joining joining = address -> ClusterSetup.join(
-                identity,
-                Role.LOAD_BALANCER,
-                new ClusterAddress(address, place.port(), place.advertise(), place.advertisePort()),
-                seeds,
-                events);
-        Membership first = joining.at(place.bind());
+        ClusterSetup.Started first = ClusterSetup.join(
+                identity, Role.LOAD_BALANCER, config.seedSource().resolver(), choice, seeds, events, addresses);
         Optional<Supplier<Optional<InetAddress>>> search =
                 config.cluster().secured() ? Optional.empty() : ClusterAddress.search(config, Role.LOAD_BALANCER);
-        return search.<Membership>map(found ->
-                        new MovingMembership(first, AdvertisedAddress.ofThisHost(place.bind(), found), joining, moved))
-                .orElse(first);
+        if (search.isEmpty()) {
+            return first;
+        }
+        Joining joining = address -> ClusterSetup.joinAt(
+                identity, Role.LOAD_BALANCER, first.bound().join().withBind(address), seeds, events);
+        var moving = new MovingMembership(first.membership(), joining, moved);
+        var unused = first.bound()
+                .thenAccept(place -> moving.follow(AdvertisedAddress.ofThisHost(place.bind(), search.get())));
+        return new ClusterSetup.Started(moving, first.bound());
     }
 
     /**
      * Rejoins the cluster at a new address. Blocks until the join succeeds or {@link #close} is called. If the address
      * changes again meanwhile, the next attempt uses the newer address.
      */
-    private synchronized void move(InetAddress address) {
+    private synchronized void move(AdvertisedAddress own, InetAddress address) {
         if (closed) {
             return;
         }
@@ -201,7 +210,7 @@ public final class MovingMembership implements Membership {
     @Override
     public void close() {
         closed = true;
-        watcher.close();
+        Optional.ofNullable(watcher).ifPresent(AddressWatcher::close);
         synchronized (this) {
             current.close();
         }

@@ -36,7 +36,9 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. Default: all addresses, but a load balancer that"
+            "Address on which the cluster port listens. If the machine does not have it yet, as with a VPN during"
+                    + " the boot, sites are served meanwhile and the port opens when it appears. Default: loopback on a"
+                    + " backend, to which nobody connects, and all addresses on a load balancer. But a load balancer that"
                     + " generated its own secret listens only on loopback until you create an invitation or a join token,"
                     + " or set provider, resolver, advertise-address or advertise-port. If the cluster has no"
                     + " secret, public addresses are not allowed, so the default (and 0.0.0.0) means the machine's"
@@ -88,7 +90,7 @@ public final class ScrimpSchema {
             "advertise-address",
             NetworkTypes.ADDRESS,
             "Address at which others reach this member and its applications. Set it behind NAT and in"
-                    + " containers. Default: bind-address. If the member listens on all addresses, the default is"
+                    + " containers. Default: bind-address, if that names one address, and otherwise"
                     + " the address found by 'resolver'.");
     static final Key<Integer> ADVERTISE_PORT = Key.of(
                     "advertise-port",
@@ -107,9 +109,9 @@ public final class ScrimpSchema {
                     "resolver",
                     NetworkTypes.RESOLVER,
                     "How this member determines its own address. A load balancer stores this address in"
-                            + " the 'provider', where other members look it up. If a member listens on all"
-                            + " addresses, this address is also its default advertise-address. 'auto' uses the"
-                            + " source address of the default route.")
+                            + " the 'provider', where other members look it up. Unless bind-address names one"
+                            + " address, this is also the default advertise-address, and the member joins once it is"
+                            + " found. 'auto' uses the source address of the default route.")
             .defaultsTo("auto");
     static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
             "admin-address",

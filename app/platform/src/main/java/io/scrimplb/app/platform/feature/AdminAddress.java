@@ -8,6 +8,8 @@ import io.scrimplb.app.platform.admin.ApiTokens;
 import io.scrimplb.app.platform.config.AdminConfig;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.LateAddresses;
+import io.scrimplb.app.platform.process.LateAddresses.MissingException;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.AddressText;
@@ -25,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +50,7 @@ public final class AdminAddress implements Feature {
     private final Supplier<AdminSources> pages;
     private final Optional<Path> file;
     private final Optional<Path> state;
+    private LateAddresses lateAddresses = new LateAddresses();
     private volatile Optional<AdminServer> running = Optional.empty();
     private volatile Optional<AdminSocket> socket = Optional.empty();
     private volatile Optional<InetSocketAddress> bound = Optional.empty();
@@ -68,6 +72,11 @@ public final class AdminAddress implements Feature {
     }
 
     @Override
+    public void open(FeatureContext context) {
+        lateAddresses = context.lateAddresses();
+    }
+
+    @Override
     public void start() throws StartException {
         Optional<HostPort> wanted = all.admin().addressFor(role);
         socket = state.flatMap(this::claim);
@@ -77,11 +86,16 @@ public final class AdminAddress implements Feature {
         AdminServer server = new AdminServer(pages.get());
         running = Optional.of(server);
         if (wanted.isPresent()) {
-            bind(server, wanted.get());
-            bound = Optional.of(server.address());
+            String token = token().orElse(null);
+            var unused = lateAddresses.use(
+                    wanted.get().host(),
+                    "the admin address is closed, but commands on this machine work",
+                    () -> bind(server, wanted.get(), token));
         }
-        String name = wanted.map(
-                        address -> new HostPort(address.host(), server.address().getPort()).toString())
+        String name = wanted.map(address -> new HostPort(
+                                address.host(),
+                                bound.map(InetSocketAddress::getPort).orElse(address.port()))
+                        .toString())
                 .orElse(AdminConfig.OFF);
         socket.ifPresent(own -> {
             try {
@@ -159,22 +173,22 @@ public final class AdminAddress implements Feature {
         claimed.ifPresent(AdminSocket::close);
     }
 
-    private void bind(AdminServer server, HostPort wanted) throws StartException {
+    private InetSocketAddress bind(AdminServer server, HostPort wanted, @Nullable String token)
+            throws MissingException, StartException {
         AdminConfig config = all.admin();
-        String token = token().orElse(null);
         int range = role == Role.BACKEND && config.address().isEmpty() ? BACKEND_PORT_RANGE : 0;
         for (int offset = 0; ; offset++) {
             InetSocketAddress address = new InetSocketAddress(wanted.host(), wanted.port() + offset);
             if (address.isUnresolved()) {
-                throw new StartException(
-                        StartException.Kind.CONFIGURATION,
-                        "admin-address " + wanted + ": the host is not known; use an IP address, such as 127.0.0.1");
+                throw new MissingException("admin-address " + wanted + ": the host name cannot be resolved");
             }
+            LateAddresses.requirePresent("admin-address", address.getAddress());
             try {
                 server.listen(address, token, tokens);
                 log.info("admin address http://{}/", AddressText.of(server.address()));
                 warnIfPublic(server.address().getAddress());
-                return;
+                bound = Optional.of(server.address());
+                return server.address();
             } catch (StartException e) {
                 if (e.kind() != StartException.Kind.PORT || offset >= range) {
                     throw e;

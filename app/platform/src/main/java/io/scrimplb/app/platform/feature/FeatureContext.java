@@ -5,6 +5,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.io.FailureLog;
@@ -46,6 +47,16 @@ public final class FeatureContext {
     private final FailureLog failures = new FailureLog("listing problems");
     private final Problems problems = new Problems();
     private final Metrics metrics = new Metrics();
+    private final LateAddresses lateAddresses = new LateAddresses();
+
+    public FeatureContext() {
+        problemSources.add(lateAddresses::problems);
+    }
+
+    /** Returns the means to bind a configured address that the machine may not have yet. */
+    public LateAddresses lateAddresses() {
+        return lateAddresses;
+    }
 
     /** Returns the registry in which features register their meters. */
     public Metrics metrics() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.feature;
 
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.io.FailureLog;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -21,6 +23,7 @@ public final class Features implements AutoCloseable {
     private final Set<Feature> added = new LinkedHashSet<>();
     private final Map<FeatureGroup, List<Feature>> groups = new EnumMap<>(FeatureGroup.class);
     private volatile boolean released;
+    private Optional<LateAddresses> lateAddresses = Optional.empty();
 
     public Features(FeatureGroup.Order order) {
         this.order = order;
@@ -60,6 +63,7 @@ public final class Features implements AutoCloseable {
 
     /** Opens all features and then starts them. If any feature fails, all are closed. */
     public synchronized void start(FeatureContext context) throws StartException {
+        lateAddresses = Optional.of(context.lateAddresses());
         try {
             for (Feature feature : all()) {
                 feature.open(context);
@@ -101,8 +105,9 @@ public final class Features implements AutoCloseable {
         run(order.stopping(), Feature::close);
     }
 
-    /** Runs a step for each feature, continuing after failures. */
+    /** Runs a step of stopping for each feature, continuing after failures. No further port is opened. */
     private void run(List<FeatureGroup> stepOrder, Consumer<Feature> step) {
+        lateAddresses.ifPresent(LateAddresses::close);
         inOrder(stepOrder).forEach(feature -> new FailureLog("stopping").run(() -> step.accept(feature)));
     }
 }

@@ -151,6 +151,12 @@ public enum PlatformProblem implements ProblemCode {
                     "Check that the machine is running, and start its backend. If the machine is gone for"
                             + " good, run 'scrimp revoke {member}'.")
             .withCondition(Problem.AWAY)),
+    ADDRESS_MISSING(error(
+            "address",
+            "{machine} is waiting for {name}",
+            "{error}. Meanwhile, {consequence}.",
+            "Bring up the VPN or network interface, and the address is used without a restart. If the setting is"
+                    + " wrong, correct it and restart.")),
     NO_NETWORK_ADDRESS(warning(
             "address",
             "{machine} is waiting for a network address",

@@ -118,7 +118,9 @@ class MovingMembershipTest {
                 address -> !address.equals(lost),
                 address -> true,
                 () -> network.getCount() == 0 ? Optional.of(NEXT) : Optional.empty());
-        return new MovingMembership(first, own, this::join, moved::countDown);
+        var membership = new MovingMembership(first, this::join, moved::countDown);
+        membership.follow(own);
+        return membership;
     }
 
     private Membership join(InetAddress address) throws StartException {
@@ -197,7 +199,8 @@ class MovingMembershipTest {
             }
             return second;
         };
-        try (MovingMembership membership = new MovingMembership(first, own, refusedOnce, moved::countDown)) {
+        try (MovingMembership membership = new MovingMembership(first, refusedOnce, moved::countDown)) {
+            membership.follow(own);
             assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             assertThat(membership.joined()).isTrue();
         }

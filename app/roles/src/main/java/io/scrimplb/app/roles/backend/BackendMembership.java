@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
@@ -27,7 +28,9 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Manages a backend's cluster membership. The backend joins in the background, with no timeout. Thread-safe. */
@@ -38,6 +41,11 @@ public final class BackendMembership implements Feature, MembershipEvents {
     private final Metrics metrics;
     private final Optional<SavedStates> files;
     private MembershipEvents events = this;
+    private LateAddresses addresses = new LateAddresses();
+    private CompletableFuture<?> bound = new CompletableFuture<>();
+    /** This member's address at the start. It is provisional if the resolver had found none by then. */
+    private Optional<InetAddress> firstAddress = Optional.empty();
+
     private volatile Optional<KnownSeeds> seeds = Optional.empty();
     private volatile Optional<Membership> membership = Optional.empty();
     private volatile Optional<AddressWatcher> addressWatcher = Optional.empty();
@@ -63,6 +71,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
         context.addListener(this);
         context.addReadinessCheck(() -> count(Role.LOAD_BALANCER) == 0 ? List.of("no load balancer found") : List.of());
         events = context.listeners();
+        addresses = context.lateAddresses();
         ClusterMetrics.registerMembers(metrics, this::count);
     }
 
@@ -78,8 +87,12 @@ public final class BackendMembership implements Feature, MembershipEvents {
 
     @Override
     public void start() throws StartException {
-        Membership joined =
-                ClusterSetup.join(identity, Role.BACKEND, ClusterAddress.of(loaded, Role.BACKEND), seeds(), events);
+        String resolver = loaded.config().seedSource().resolver();
+        ClusterSetup.Started started = ClusterSetup.join(
+                identity, Role.BACKEND, resolver, UnaryOperator.identity(), seeds(), events, addresses);
+        Membership joined = started.membership();
+        bound = started.bound();
+        firstAddress = Optional.of(joined.view().self().address().getAddress());
         membership = Optional.of(joined);
         renewal.start(joined);
         ClusterMetrics.registerMessages(metrics, joined::stats);
@@ -102,6 +115,14 @@ public final class BackendMembership implements Feature, MembershipEvents {
 
     /** Registers a callback for changes of this host's address. Must not be called before {@link #start}. */
     public void watchAddress(Consumer<InetAddress> moved) {
+        var unused = bound.thenRun(() -> followAddress(moved));
+    }
+
+    private void followAddress(Consumer<InetAddress> moved) {
+        InetAddress address = joined().view().self().address().getAddress();
+        if (!firstAddress.orElseThrow().equals(address)) {
+            moved.accept(address);
+        }
         // Skip the watcher if this backend always uses a tunnel. Load balancers then never connect to its address, so a
         // change does not matter.
         addressWatcher = ClusterAddress.search(loaded.config(), Role.BACKEND)

@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -65,6 +66,8 @@ public final class ClusterMembership implements Feature {
     private final Supplier<Duration> inFlight;
     private MembershipEvents events = new MembershipEvents() {};
     private final long createdNanos = System.nanoTime();
+    private LateAddresses addresses = new LateAddresses();
+    private volatile boolean awaitsAddress;
     private volatile boolean wasWithOthers;
 
     private volatile @Nullable SeedProvider seeds;
@@ -114,35 +117,56 @@ public final class ClusterMembership implements Feature {
                 Runnable::run,
                 view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
         events = context.listeners();
+        addresses = context.lateAddresses();
         credentials.onChange(this::openPortIfNeeded);
         ClusterMetrics.registerMembers(metrics, this::count);
     }
 
-    /** Opens the cluster port, and joins in the background. */
+    /** Opens the cluster port as soon as the machine has its address, and joins in the background. */
     @Override
     public void start() throws StartException {
-        ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
         boolean alone = !expectsOtherMachines();
         // The last argument reports changes of our IP address to the routing code. Changes during join() can be
         // ignored, because routing has not read the address yet.
-        Membership joined = MovingMembership.join(
+        ClusterSetup.Started started = MovingMembership.join(
                 loaded.config(),
                 identity,
-                alone ? place.withLoopbackBind() : place,
+                place -> {
+                    // Kept also if the port starts on loopback, to open it there later.
+                    bound = place;
+                    return alone ? place.withLoopbackBind() : place;
+                },
                 provider(),
                 events,
-                () -> membership().ifPresent(started -> moved.run()));
+                addresses,
+                () -> membership().ifPresent(any -> moved.run()));
+        Membership joined = started.membership();
         membership = joined;
-        bound = place;
         peers.connect(joined);
         ClusterMetrics.registerMessages(metrics, joined::stats);
-        InetSocketAddress local = place.bound(joined.view().self().address());
-        String host =
-                place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
-        identity.started(new Seed(host, local.getPort(), null));
         renewal.start(joined);
+        if (started.bound().isDone()) {
+            saveLocalAddress(Objects.requireNonNull(bound));
+        } else {
+            awaitsAddress = true;
+            saveLocalAddress(ClusterAddress.provisional(loaded.config().cluster(), Role.LOAD_BALANCER));
+            var unused = started.bound().thenAccept(this::addressAppeared);
+        }
         onlyOnLoopback.set(alone);
         openPortIfNeeded();
+    }
+
+    private void addressAppeared(ClusterAddress place) {
+        awaitsAddress = false;
+        saveLocalAddress(place);
+        moved.run();
+    }
+
+    /** Tells backends on this machine where to join. */
+    private void saveLocalAddress(ClusterAddress place) {
+        String host =
+                place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
+        identity.started(new Seed(host, place.bound(address()).getPort(), null));
     }
 
     private boolean expectsOtherMachines() {
@@ -190,7 +214,7 @@ public final class ClusterMembership implements Feature {
      * Publishes this member's address once it has joined. A load balancer that has not found its cluster must not be
      * advertised.
      */
-    void publish() throws StartException {
+    void publish() {
         publication = Optional.of(new SeedPublication(loaded, provider(), this::address, metrics));
         joined().runWhenJoined(() -> publication.ifPresent(SeedPublication::start));
     }
@@ -245,7 +269,15 @@ public final class ClusterMembership implements Feature {
 
     /** Returns whether this member is still looking for a cluster to join. */
     boolean isSearching() {
-        return membership().filter(joined -> !joined.joined()).isPresent();
+        return !awaitsAddress && membership().filter(joined -> !joined.joined()).isPresent();
+    }
+
+    /**
+     * Returns whether other load balancers may be running that this one cannot hear, because the machine does not have
+     * its cluster address yet.
+     */
+    public boolean isCutOffByMissingAddress() {
+        return awaitsAddress && (knowsOthers() || joined().whyIsolated().isPresent());
     }
 
     /** Returns the number of members with the given role, or 0 before the first cluster view. */

@@ -6,7 +6,6 @@ import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.metrics.AppMetrics;
 import io.scrimplb.app.platform.metrics.Metrics;
-import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.PushSchedule;
@@ -39,18 +38,15 @@ public final class SeedPublication implements AutoCloseable {
     private final LoadedConfig loaded;
     private final SeedProvider provider;
     private final Supplier<InetSocketAddress> cluster;
-    private final OwnSeed own;
     private final Metrics metrics;
     private Optional<SeedPublisher> publisher = Optional.empty();
     private boolean ended;
 
     /** @param cluster supplies this member's cluster address, which may change while the process is running */
-    SeedPublication(LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
-            throws StartException {
+    SeedPublication(LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics) {
         this.loaded = loaded;
         this.provider = provider;
         this.cluster = cluster;
-        this.own = ownSeed(loaded.config(), cluster);
         this.metrics = metrics;
     }
 
@@ -74,7 +70,7 @@ public final class SeedPublication implements AutoCloseable {
                 loaded.config().loadBalancer().pushJitter());
         publisher = SeedPublisher.start(
                 provider,
-                own,
+                ownSeed(loaded.config(), cluster),
                 plan,
                 (type, result) -> metrics.addCounter(AppMetrics.SEED_PUSHES, "provider", type, "result", result.label())
                         .increment());
@@ -102,7 +98,7 @@ public final class SeedPublication implements AutoCloseable {
      * advertise-address} setting takes priority over the configured resolver. The {@code auto} resolver uses this
      * member's cluster address.
      */
-    public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
+    public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) {
         String resolver = config.seedSource().resolver();
         int advertised = config.cluster().advertisePort();
         InetSocketAddress first = cluster.get();
@@ -126,18 +122,13 @@ public final class SeedPublication implements AutoCloseable {
                     // only on that address.
                     : following(() -> cluster.get().getAddress(), port);
         }
-        try {
-            AddressResolver parsed = AddressResolver.parse(resolver);
-            return () -> {
-                try {
-                    return seed(parsed.resolve(), port);
-                } catch (AddressException e) {
-                    throw new SeedException(String.valueOf(e.getMessage()), e);
-                }
-            };
-        } catch (AddressException e) {
-            throw new StartException(StartException.Kind.CONFIGURATION, "resolver: " + e.getMessage());
-        }
+        return () -> {
+            try {
+                return seed(AddressResolver.parse(resolver).resolve(), port);
+            } catch (AddressException e) {
+                throw new SeedException(String.valueOf(e.getMessage()), e);
+            }
+        };
     }
 
     /** Returns a seed that tracks changes of this host's address. */

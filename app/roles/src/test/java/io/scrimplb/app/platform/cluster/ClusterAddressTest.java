@@ -8,7 +8,7 @@ import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.LateAddresses.MissingException;
 import io.scrimplb.app.roles.balancer.SeedPublication;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -46,7 +46,8 @@ class ClusterAddressTest {
     }
 
     private ClusterAddress place() throws Exception {
-        return ClusterAddress.of(load(), Role.LOAD_BALANCER);
+        var config = load().config();
+        return ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.LOAD_BALANCER);
     }
 
     private Seed published() throws Exception {
@@ -114,9 +115,9 @@ class ClusterAddressTest {
 
     @Test
     void aConfiguredAddressIsAlsoAdvertised() throws Exception {
-        ClusterAddress place = withSecret().with("BIND_ADDRESS", "203.0.113.7").place();
+        ClusterAddress place = withSecret().with("BIND_ADDRESS", "127.0.0.1").place();
 
-        assertThat(place.bind()).isEqualTo(address("203.0.113.7"));
+        assertThat(place.bind()).isEqualTo(address("127.0.0.1"));
         assertThat(place.advertise()).isNull();
     }
 
@@ -134,15 +135,12 @@ class ClusterAddressTest {
     }
 
     @Test
-    void aResolverThatFindsNothingIsAConfigurationError() {
-        withSecret().with("RESOLVER", "interface:no-such-interface");
+    void anInterfaceWithoutAnAddressIsMissingWithAndWithoutASecret() {
+        with("RESOLVER", "interface:no-such-interface");
+        assertThatThrownBy(this::place).isInstanceOf(MissingException.class).hasMessageContaining("no-such-interface");
 
-        assertThatThrownBy(this::place)
-                .isInstanceOfSatisfying(
-                        StartException.class,
-                        failed -> assertThat(failed.kind()).isEqualTo(StartException.Kind.CONFIGURATION))
-                .hasMessageContaining("no-such-interface")
-                .hasMessageContaining("advertise-address");
+        withSecret();
+        assertThatThrownBy(this::place).isInstanceOf(MissingException.class).hasMessageContaining("no-such-interface");
     }
 
     @Test

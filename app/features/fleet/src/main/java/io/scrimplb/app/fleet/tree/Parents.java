@@ -19,6 +19,7 @@ import io.scrimplb.app.platform.cluster.RefusalReports;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
@@ -53,6 +54,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -94,6 +96,7 @@ public final class Parents implements Feature {
     private final ParentProblems problems = new ParentProblems();
     private final DrainTracker drains = new DrainTracker();
     private final Worker worker = Worker.named("parents");
+    private LateAddresses lateAddresses = new LateAddresses();
 
     /**
      * The local ports on which this load balancer accepts traffic from its parent load balancers. Used only on the
@@ -176,6 +179,7 @@ public final class Parents implements Feature {
     @Override
     public void open(FeatureContext context) {
         context.addProblems(this::problems);
+        lateAddresses = context.lateAddresses();
     }
 
     /**
@@ -202,10 +206,11 @@ public final class Parents implements Feature {
             admit(before.parents());
         }
         KnownSeeds provider = new KnownSeeds(ClusterSetup.seedProvider(config.seedSource()), List::of, seedsFile);
-        ClusterAddress place =
-                ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
+        String resolver = config.seedSource().resolver();
         ClusterIdentity identity = ClusterIdentity.of(config.cluster(), Role.BACKEND, Optional.of(state));
-        Membership joined = ClusterSetup.join(identity, Role.BACKEND, place, provider, new Events());
+        ClusterSetup.Started started = ClusterSetup.join(
+                identity, Role.BACKEND, resolver, UnaryOperator.identity(), provider, new Events(), lateAddresses);
+        Membership joined = started.membership();
         membership = joined;
         renewal = CredentialRenewal.ofBackend(identity);
         renewal.start(joined);
@@ -213,9 +218,11 @@ public final class Parents implements Feature {
             tunnels = joined.tunnels().map(port -> new OutboundTunnels(port, proxy::fromParent, Optional::empty));
             connectTunnels();
         }
-        ClusterAddress.search(config.cluster(), config.seedSource().resolver(), Role.BACKEND)
-                .filter(search -> !onlyTunnels)
-                .ifPresent(search -> addressWatcher = AddressWatcher.start(joined, provider, search, this::moved));
+        var unused = started.bound()
+                .thenRun(() -> ClusterAddress.search(config.cluster(), resolver, Role.BACKEND)
+                        .filter(search -> !onlyTunnels)
+                        .ifPresent(search ->
+                                addressWatcher = AddressWatcher.start(joined, provider, search, this::moved)));
         worker.repeat(
                 pause(), Parents::pause, () -> announceChanges(own.get().view().self(), joined));
     }

@@ -43,7 +43,8 @@ final class HandoverMessages {
             List<Listener> udpListeners,
             List<byte[]> ticketKeys,
             int applications,
-            int otherMembers) {}
+            int otherMembers,
+            List<String> addresses) {}
 
     record Listener(@JsonUnwrapped Address at, int sockets) {}
 

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The state that a new process inherits from the process that it replaces.
@@ -21,11 +22,16 @@ import java.util.Map;
  * @param ticketKeys the keys for TLS session resumption
  * @param applications the number of applications that clients can reach
  * @param otherMembers the number of other members in the old process's cluster
+ * @param addresses the local addresses in the old process's configuration, for which the new one may wait
  */
 public record HandoverState(
-        Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys, int applications, int otherMembers) {
+        Map<ListenAddress, List<Integer>> sockets,
+        List<byte[]> ticketKeys,
+        int applications,
+        int otherMembers,
+        Set<String> addresses) {
     /** The empty state, for a process that is not replacing another. */
-    public static final HandoverState NONE = new HandoverState(Map.of(), List.of(), 0, 0);
+    public static final HandoverState NONE = new HandoverState(Map.of(), List.of(), 0, 0, Set.of());
 
     /** Returns the descriptors in transfer order. */
     private List<Integer> descriptors() {
@@ -50,7 +56,7 @@ public record HandoverState(
         List<Listener> udp = new ArrayList<>();
         sockets.forEach((listener, descriptors) ->
                 (listener.udp() ? udp : tcp).add(new Listener(Address.of(listener.address()), descriptors.size())));
-        return new Sockets(tcp, udp, ticketKeys, applications, otherMembers);
+        return new Sockets(tcp, udp, ticketKeys, applications, otherMembers, List.copyOf(addresses));
     }
 
     void send(Path to) throws IOException {
@@ -77,7 +83,8 @@ public record HandoverState(
                 divide(counts, from.receive(all, DescriptorSocket.PASSING)),
                 description.ticketKeys(),
                 description.applications(),
-                description.otherMembers());
+                description.otherMembers(),
+                Set.copyOf(description.addresses()));
     }
 
     private static Map<ListenAddress, List<Integer>> divide(
@@ -102,6 +109,10 @@ public record HandoverState(
                 .forEach(address -> counts.put(
                         address, sockets.getOrDefault(address, List.of()).size()));
         return new HandoverState(
-                divide(counts, DescriptorSocket.copy(descriptors(), state)), ticketKeys, applications, otherMembers);
+                divide(counts, DescriptorSocket.copy(descriptors(), state)),
+                ticketKeys,
+                applications,
+                otherMembers,
+                addresses);
     }
 }

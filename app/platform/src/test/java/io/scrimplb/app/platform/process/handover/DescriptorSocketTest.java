@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,7 +87,7 @@ class DescriptorSocketTest {
         ListenAddress address = ListenAddress.tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 80));
         List<Integer> many = Collections.nCopies(500, pipe[0].intValue());
 
-        HandoverState copy = new HandoverState(Map.of(address, many), List.of(), 0, 0).copy(state);
+        HandoverState copy = new HandoverState(Map.of(address, many), List.of(), 0, 0, Set.of()).copy(state);
 
         assertThat(copy.sockets().get(address)).hasSize(500).doesNotHaveDuplicates();
         for (int descriptor : copy.sockets().get(address)) {

@@ -99,7 +99,8 @@ class HandoverTest {
 
         @Override
         public HandoverState offer() {
-            return new HandoverState(Map.of(ADDRESS, List.of(pipe[0].intValue())), List.of(new byte[] {1, 2}), 7, 3);
+            return new HandoverState(
+                    Map.of(ADDRESS, List.of(pipe[0].intValue())), List.of(new byte[] {1, 2}), 7, 3, Set.of("10.8.0.1"));
         }
 
         @Override

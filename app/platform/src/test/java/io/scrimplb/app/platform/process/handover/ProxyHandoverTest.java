@@ -81,7 +81,7 @@ class ProxyHandoverTest {
     /** Takes over all sockets of a proxy, which goes on accepting. */
     private ProxyEngine successor(ProxyEngine predecessor, int loops) throws IOException {
         HandoverState copy = new HandoverState(
-                        predecessor.handover().offer(), predecessor.handover().ticketKeys(), 0, 0)
+                        predecessor.handover().offer(), predecessor.handover().ticketKeys(), 0, 0, Set.of())
                 .copy(state);
         ProxyEngine next = proxy(loops);
         next.handover().inherit(copy.sockets(), copy.ticketKeys());

@@ -1,0 +1,48 @@
+package io.scrimplb.app.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.it.rig.Machine;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.testing.Part;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A configured address that this machine does not have. {@code LateAddressIT} lets such addresses appear. */
+@Tag(Part.SLOW)
+class MissingAddressIT {
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @Test
+    void sitesAreServedWithoutItButATypoReplacesNoProcess(@TempDir Path directory) throws Exception {
+        String shop = "shop=" + rig.closing(TestEndpoint.named("shop")).port() + ",shop.test";
+        Machine machine = new Machine(rig, directory);
+        machine.config().put("bind-address", "10.255.254.253");
+        Scrimp first = machine.startBalancer("--app", shop);
+        Waiting.routed(machine.defaultPort(), "shop.test", "shop");
+        assertThat(machine.admin().status().path("problems").toString()).contains("address-missing", "10.255.254.253");
+
+        machine.config().put("bind-address", "10.255.254.235");
+        Scrimp typo = machine.start("lb", "--app", shop, "--replace");
+
+        assertThat(typo.awaitExit()).as(typo::report).isEqualTo(3);
+        typo.awaitLog("bind-address 10.255.254.235");
+        assertThat(first.isAlive()).isTrue();
+        Waiting.routed(machine.defaultPort(), "shop.test", "shop");
+
+        machine.admin().awaitStarted(first);
+        machine.config().put("bind-address", "10.255.254.253");
+        machine.start("lb", "--app", shop, "--replace");
+
+        first.awaitLog("has taken over");
+        assertThat(first.awaitExit()).isZero();
+        Waiting.routed(machine.defaultPort(), "shop.test", "shop");
+    }
+}
