@@ -361,6 +361,21 @@ class InvitationIT {
     }
 
     @Test
+    void aLocalBackendOpensNoClusterPortToOtherMachines() throws Exception {
+        rig.applications(HomeServer.class, fabric, "lb1", "127.0.0.1", "8081");
+        start("lb1", "lb").awaitLog("load balancer ready");
+
+        backend("lb1");
+        Path credentials = directory.resolve("lb1/cluster/credentials.json");
+        Waiting.until(
+                "the backend is on record", () -> Files.readString(credentials).contains("TOKEN_MACHINE"));
+
+        served("lb1", "lb1");
+        assertThat(clusterSocket()).contains("127.0.0.1");
+        assertThat(fabric.output("lb1", "ss", "-Hltn", "sport = :10000")).contains("127.0.0.1");
+    }
+
+    @Test
     void aLocalBackendMayNameThePublicAddressOfANewLoadBalancer() throws Exception {
         rig.applications(HomeServer.class, fabric, "lb1", "127.0.0.1", "8081");
         start("lb1", "lb").awaitLog("load balancer ready");

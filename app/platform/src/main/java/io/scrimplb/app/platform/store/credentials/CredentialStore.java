@@ -116,12 +116,17 @@ public final class CredentialStore implements Feature {
         table.storage().onChange(changed -> listener.run());
     }
 
-    /** Returns whether an invitation, a join token, or a machine other than {@code ownId} is on record. */
+    /**
+     * Returns whether an invitation, a join token, or a machine other than {@code ownId} is on record. A backend on this
+     * machine does not count. Its credential is derived from the load balancer's own.
+     */
     public boolean expectsOtherMachines(String ownId) {
         return table.all().stream()
                 .anyMatch(credential -> credential.kind() == IssuedCredential.Kind.INVITATION
                         || credential.kind() == IssuedCredential.Kind.JOIN_TOKEN
-                        || (credential.isMachine() && !credential.id().equals(ownId)));
+                        || (credential.isMachine()
+                                && !credential.id().equals(ownId)
+                                && !credential.parent().equals(ownId)));
     }
 
     CredentialTable table() {
