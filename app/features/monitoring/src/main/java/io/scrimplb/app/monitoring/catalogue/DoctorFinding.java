@@ -174,7 +174,7 @@ public enum DoctorFinding implements ProblemCode {
             "dns",
             "A domain points elsewhere",
             "DNS does not point to a load balancer for {domains}.",
-            "Point the record to {address}. Ignore this if the record intentionally points to a proxy.")),
+            "Point the {type} record to {address}. Ignore this if the record intentionally points to a proxy.")),
     DNS_NOT_VERIFIED(unknown("dns", "Check that DNS points to your server's public address: {domains}.", "")),
     DNS_LOCAL_NOT_VERIFIED(unknown(
             "dns",

@@ -11,14 +11,17 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
@@ -87,7 +90,7 @@ final class DomainCheck {
         List<String> right = new ArrayList<>();
         List<String> absent = new ArrayList<>();
         List<String> local = new ArrayList<>();
-        List<String> foreign = new ArrayList<>();
+        Map<String, List<String>> foreignByType = new TreeMap<>();
         List<String> translated = new ArrayList<>();
         found.forEach((domain, addresses) -> {
             if (addresses.isEmpty()) {
@@ -102,23 +105,25 @@ final class DomainCheck {
             } else if (own.containsAll(addresses)) {
                 right.add(domain);
             } else {
-                InetAddress other = addresses.stream()
+                Map<String, InetAddress> others = new TreeMap<>();
+                addresses.stream()
                         .filter(address -> !own.contains(address))
-                        .findFirst()
-                        .orElseThrow();
-                // The domain points to an unfamiliar address, which is fine if we are behind a NAT gateway. We rule out
-                // NAT if that address is private and we are not in a container, or if we have our own public address.
-                boolean known = (PrivateAddresses.isPrivate(other) && !ContainerBridges.IS_BRIDGED)
-                        || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
-                (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");
+                        .forEach(address -> others.putIfAbsent(recordType(address), address));
+                others.forEach((type, other) -> {
+                    // The domain points to an unfamiliar address, which is fine if we are behind a NAT gateway. We rule
+                    // out NAT if that address is private and we are not in a container, or if we have our own public
+                    // address.
+                    boolean known = (PrivateAddresses.isPrivate(other) && !ContainerBridges.IS_BRIDGED)
+                            || publicAddress(own, type).isPresent();
+                    (known ? foreignByType.computeIfAbsent(type, first -> new ArrayList<>()) : translated)
+                            .add(domain + " (" + other.getHostAddress() + ")");
+                });
             }
         });
         String wanted = own.stream()
                 .filter(address -> !ContainerBridges.IS_BRIDGED || !PrivateAddresses.isPrivate(address))
-                .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
-                .findFirst()
-                // Strip the zone ID, which cannot appear in a DNS record.
-                .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+                .min(Comparator.comparing(PrivateAddresses::isPrivate).thenComparing(DomainCheck::recordType))
+                .map(DomainCheck::text)
                 .orElse("the address of the load balancer's machine");
         // Behind NAT, only the operator knows the address that belongs in a public record.
         String published = own.stream().allMatch(PrivateAddresses::isPrivate)
@@ -134,10 +139,13 @@ final class DomainCheck {
         if (!local.isEmpty()) {
             findings.add(DoctorFinding.DNS_LOCAL_NOT_VERIFIED.of(arg("domains", list(local)), arg("address", wanted)));
         }
-        if (!foreign.isEmpty()) {
-            findings.add(
-                    DoctorFinding.DNS_POINTS_ELSEWHERE.of(arg("domains", list(foreign)), arg("address", published)));
-        }
+        foreignByType.forEach((type, domains) -> {
+            String address = publicAddress(own, type)
+                    .orElse("the " + (type.equals("A") ? "IPv4" : "IPv6")
+                            + " address at which clients reach the load balancer, or remove it if there is none");
+            findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(
+                    arg("domains", list(domains)), arg("type", type), arg("address", address)));
+        });
         if (!translated.isEmpty()) {
             findings.add(DoctorFinding.DNS_NOT_VERIFIED.of(arg("domains", list(translated))));
         }
@@ -165,7 +173,21 @@ final class DomainCheck {
         return Problem.listed(names, MAX_LISTED);
     }
 
-    private static boolean sameFamily(InetAddress first, InetAddress other) {
-        return first.getAddress().length == other.getAddress().length;
+    /** Returns one of our public addresses that a record of the given type can hold. */
+    private static Optional<String> publicAddress(Set<InetAddress> own, String type) {
+        return own.stream()
+                .filter(address -> !PrivateAddresses.isPrivate(address)
+                        && recordType(address).equals(type))
+                .findFirst()
+                .map(DomainCheck::text);
+    }
+
+    private static String recordType(InetAddress address) {
+        return address instanceof Inet4Address ? "A" : "AAAA";
+    }
+
+    /** Strips the zone ID, which cannot appear in a DNS record. */
+    private static String text(InetAddress address) {
+        return address.getHostAddress().replaceFirst("%.*", "");
     }
 }
