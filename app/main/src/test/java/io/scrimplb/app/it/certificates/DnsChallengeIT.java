@@ -53,7 +53,7 @@ class DnsChallengeIT {
         Knot knot = new Knot("127.0.0.1", Ports.any());
         Dig dig = knot.start(rig, List.of(), directory);
         Admin admin = start(
-                acme(knot.port(), knot.port(), provider(knot), "example.com", "*.example.com", "*.moved.example.com"));
+                acme(knot.port(), knot.port(), knot.provider(), "example.com", "*.example.com", "*.moved.example.com"));
         startLimitedBackend("*.guest.example.com");
 
         awaitCertificates(admin, "example.com", "*.example.com", "*.moved.example.com");
@@ -77,7 +77,7 @@ class DnsChallengeIT {
         knot.start(rig, List.of(), directory);
         // Knot has no zone example.org, so that order fails.
         Admin admin = start(acme(
-                        knot.port(), knot.port(), provider(knot), "a.example.com", "a.example.org", "example.com")
+                        knot.port(), knot.port(), knot.provider(), "a.example.com", "a.example.org", "example.com")
                 .replace("\"challenge\"", "\"wildcards\": [\"*.example.com\", \"*.example.org\"], \"challenge\""));
 
         awaitCertificates(admin, "example.com", "*.example.com");
@@ -87,10 +87,53 @@ class DnsChallengeIT {
     }
 
     @Test
+    void aResolverThatAnswersForTheWholeDomainDoesNotHideItsZone() throws Exception {
+        Knot knot = new Knot("127.0.0.1", Ports.any());
+        knot.start(rig, List.of(), directory);
+        int resolver = Ports.any();
+        Dig dig = new Dig(resolver);
+        // It has the zones com and co.uk, which a real one would get from the Internet.
+        rig.installed(
+                "dnsmasq",
+                "dnsmasq-base",
+                directory,
+                Map.of(),
+                "--no-daemon",
+                "--conf-file=/dev/null",
+                "--no-resolv",
+                "--listen-address=127.0.0.1",
+                "--bind-interfaces",
+                "--port=" + resolver,
+                "--local=/com/uk/",
+                "--dns-rr=co.uk,6,0000" + "00000001".repeat(5),
+                "--dns-rr=com,6,0000" + "00000001".repeat(5),
+                "--address=/example.com/127.0.53.2");
+        dig.await("wiki.example.com", "127.0.53.2");
+
+        Admin admin = start(acme(
+                knot.port(),
+                resolver,
+                knot.provider(),
+                "*.example.com",
+                "*.other.com",
+                "*.other.co.uk",
+                "*.moved.example.com"));
+
+        for (String foreign : List.of("*.other.co.uk", "*.other.com")) {
+            Waiting.until("the order fails", () -> problem(admin, foreign).contains("could not be ordered"));
+            assertThat(problem(admin, foreign)).contains("set acme.dns.zone").doesNotContain("zone com");
+        }
+        Waiting.until(
+                "the hidden CNAME is explained",
+                () -> problem(admin, "*.moved.example.com").contains("set acme.dns.resolvers"));
+        awaitCertificates(admin, "*.example.com");
+    }
+
+    @Test
     void aBackendsContainerBringsItsWildcardAndItsMappedLogin() throws Exception {
         Knot knot = new Knot("127.0.0.1", Ports.any());
         knot.start(rig, List.of(), directory);
-        Admin admin = start(acme(knot.port(), knot.port(), provider(knot), "example.com"));
+        Admin admin = start(acme(knot.port(), knot.port(), knot.provider(), "example.com"));
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();
         engine.run(ScriptedEngine.container(
@@ -154,6 +197,8 @@ class DnsChallengeIT {
                 "the wildcard",
                 () -> admin.status().path("certificates").toString().contains("*.example.com"));
         String first = admin.status().at("/certificates/0/not-after").asText();
+        Instant later = Instant.now().plusSeconds(1);
+        Waiting.until("a new certificate gets other dates", () -> Instant.now().isAfter(later));
 
         assertThat(rig.installed("sh", "dash", directory, environment, "-c", script)
                         .awaitExit())
@@ -169,7 +214,7 @@ class DnsChallengeIT {
         Dig dig = knot.start(rig, List.of(), directory);
 
         // The authority asks another name server.
-        Admin admin = start(acme(0, knot.port(), provider(knot), "example.com"));
+        Admin admin = start(acme(0, knot.port(), knot.provider(), "example.com"));
 
         Waiting.until("refused", () -> admin.status().toString().contains("could not be ordered: the CA says"));
         Waiting.until(
@@ -203,10 +248,14 @@ class DnsChallengeIT {
         }
     }
 
-    private static String provider(Knot knot) {
-        return """
-                "provider": "rfc2136", "server": "127.0.0.1:%d", "key-name": "scrimp", "key-secret": "%s"
-                """.formatted(knot.port(), Knot.SECRET);
+    private static String problem(Admin admin, String host) throws IOException {
+        return admin.status()
+                .path("certificates")
+                .valueStream()
+                .filter(certificate -> certificate.path("name").asText().equals(host))
+                .map(certificate -> certificate.path("problem").asText())
+                .findFirst()
+                .orElse("");
     }
 
     private void awaitCertificates(Admin admin, String... hosts) {

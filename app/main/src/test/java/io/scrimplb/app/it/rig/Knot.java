@@ -18,6 +18,12 @@ public record Knot(String address, int port) {
             """.formatted(address, port, secret);
     }
 
+    /** The keys of {@code acme.dns} that write here. */
+    public String provider() {
+        return "\"provider\": \"rfc2136\", \"server\": \"%s:%d\", \"key-name\": \"scrimp\", \"key-secret\": \"%s\""
+                .formatted(address, port, SECRET);
+    }
+
     /**
      * Returns when it answers.
      *

@@ -2,12 +2,15 @@ package io.scrimplb.app.platform.dnsprovider;
 
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.dnsprovider.DnsLookups.Answer;
+import io.scrimplb.app.platform.dnsprovider.DnsLookups.NameServers;
+import io.scrimplb.app.platform.dnsprovider.TxtStore.Hosting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,6 +44,10 @@ public final class ChallengeDns {
      */
     private static final Duration SPREADING = Duration.ofSeconds(5);
 
+    /** A resolver that answers for a domain by itself also hides the CNAME record that delegates a challenge. */
+    private static final String HIDDEN_ALIAS =
+            ". If the name is meant to be a CNAME, set acme.dns.resolvers to a public resolver";
+
     private static final int MAX_ALIASES = 8;
     private static final int MAX_NAME_SERVERS = 13;
 
@@ -48,7 +55,7 @@ public final class ChallengeDns {
      * Specifies where DNS-01 records are created.
      *
      * @param provider the DNS provider, or empty for the cluster's own name servers
-     * @param zone the configured zone, if any. Other zones are discovered through DNS
+     * @param zone the configured zone, if any. Other zones are asked of the provider, or else looked up in DNS
      * @param resolvers the resolvers to query, or empty for the system resolvers
      */
     public record Settings(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
@@ -150,19 +157,70 @@ public final class ChallengeDns {
         return alias.isPresent() && !builtIn && alias.equals(lookups.alias(wildcard)) ? Optional.empty() : alias;
     }
 
+    /**
+     * Returns the zone in which a record has to be created. The provider decides if it can, because the resolver of a
+     * LAN may hide the public zone, or claim one that the public does not see.
+     */
     private String zoneOf(String name, long start) throws IOException {
         if (isInConfiguredZone(name)) {
             return configuredZone.orElseThrow();
         }
-        for (String zone = name; !hasPassed(LOOKUP_LIMIT, start); zone = zone.substring(zone.indexOf('.') + 1)) {
-            if (lookups.isZone(zone)) {
-                return zone;
+        String reason = "the resolver may answer for this domain by itself; set acme.dns.zone";
+        Optional<String> resolved = Optional.empty();
+        try {
+            resolved = zoneAtResolvers(name, start);
+        } catch (IOException e) {
+            reason = String.valueOf(e.getMessage());
+        }
+        if (builtIn) {
+            // Our own name servers answer for any name. The zone only tells where to check the record.
+            return resolved.orElse(name);
+        }
+
+        // The provider may also have a deeper zone that was never delegated, so a public zone comes first.
+        Set<String> candidates = new LinkedHashSet<>();
+        resolved.filter(zone -> lookups.nameServers(zone).isPublic()).ifPresent(candidates::add);
+        candidates.addAll(suffixes(name));
+        boolean isDenied = true;
+        try {
+            for (String zone : candidates) {
+                Hosting hosting = store.get().hosts(zone);
+                if (hosting == Hosting.YES) {
+                    return zone;
+                }
+                isDenied &= hosting == Hosting.NO;
             }
-            if (!zone.contains(".")) {
-                break;
+        } catch (IOException e) {
+            isDenied = false;
+            reason = "the DNS provider cannot be asked: " + e.getMessage();
+        }
+        if (isDenied) {
+            throw new IOException("the DNS provider has no zone that contains " + name
+                    + "; give the token permission to read the zone and to edit its records" + HIDDEN_ALIAS);
+        }
+        if (resolved.isEmpty()) {
+            throw new IOException("no zone in DNS contains " + name + "; " + reason);
+        }
+        return resolved.get();
+    }
+
+    /** Returns the nearest zone that the resolvers know. A top-level domain only shows that they hide the zone. */
+    private Optional<String> zoneAtResolvers(String name, long start) throws IOException {
+        for (String zone : suffixes(name)) {
+            if (zone.contains(".") && !hasPassed(LOOKUP_LIMIT, start) && lookups.isZone(zone)) {
+                return Optional.of(zone);
             }
         }
-        throw new IOException("no zone in DNS contains " + name + "; check the name, or set acme.dns.resolvers");
+        return Optional.empty();
+    }
+
+    /** Returns a name and all domains above it, the longest first. */
+    private static List<String> suffixes(String name) {
+        List<String> suffixes = new ArrayList<>(List.of(name));
+        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+            suffixes.add(name.substring(dot + 1));
+        }
+        return suffixes;
     }
 
     /** Creates the record. Changes are serialized, because a provider may lock the zone during a change. */
@@ -172,7 +230,7 @@ public final class ChallengeDns {
         } catch (IOException e) {
             throw new IOException(
                     "the DNS provider cannot create " + record.name() + " in the zone " + record.zone() + ": "
-                            + e.getMessage(),
+                            + e.getMessage() + (String.valueOf(e.getMessage()).contains("CNAME") ? HIDDEN_ALIAS : ""),
                     e);
         }
     }
@@ -200,12 +258,13 @@ public final class ChallengeDns {
     public void await(TxtRecord record) throws IOException, InterruptedException {
         long start = time.nanos();
         Duration limit = builtIn ? BUILT_IN_LIMIT : PROVIDER_LIMIT;
-        List<String> pending = new ArrayList<>(nameServers(record.zone()));
-        Set<String> answering = new HashSet<>();
+        List<HostPort> pending = new ArrayList<>(
+                nameServers(record.zone()).stream().limit(MAX_NAME_SERVERS).toList());
+        Set<HostPort> answering = new HashSet<>();
         while (!hasPassed(limit, start)) {
             time.sleep(PAUSE);
-            for (Iterator<String> iterator = pending.iterator(); iterator.hasNext() && !hasPassed(limit, start); ) {
-                String server = iterator.next();
+            for (Iterator<HostPort> iterator = pending.iterator(); iterator.hasNext() && !hasPassed(limit, start); ) {
+                HostPort server = iterator.next();
                 Answer answer = lookups.atNameServer(server, record);
                 if (answer != Answer.NONE) {
                     answering.add(server);
@@ -221,25 +280,29 @@ public final class ChallengeDns {
         }
         pending.retainAll(answering);
         if (!pending.isEmpty()) {
-            throw new IOException(
-                    "the name server " + pending.get(0) + " does not have the TXT record " + record.name() + " after "
-                            + limit.toSeconds() + " s; "
-                            + (builtIn
-                                    ? "delegate that name to the load balancers on which dns.address is set"
-                                    : "check that acme.dns names the provider of the zone " + record.zone()));
+            throw new IOException("the name server " + pending.get(0).host() + " does not have the TXT record "
+                    + record.name() + " after "
+                    + limit.toSeconds() + " s; "
+                    + (builtIn
+                            ? "delegate that name to the load balancers on which dns.address is set"
+                            : "check that acme.dns names the provider of the zone " + record.zone())
+                    + ". If it is a server of your LAN, set acme.dns.resolvers to a public resolver");
         }
         log.warn(
                 "the TXT record {} cannot be checked from this machine; asking the CA to validate it anyway",
                 record.name());
     }
 
-    /** Returns the name servers of a zone, or an empty list if they cannot be looked up. */
-    private List<String> nameServers(String zone) {
+    /** Returns the public name servers of a zone. If the resolvers do not know them, the provider may. */
+    private List<HostPort> nameServers(String zone) {
+        NameServers resolved = lookups.nameServers(zone);
         try {
-            return lookups.nameServers(zone).stream().limit(MAX_NAME_SERVERS).toList();
+            List<HostPort> provided =
+                    resolved.isPublic() ? List.of() : store.get().nameServers(zone);
+            return provided.isEmpty() ? resolved.servers() : provided;
         } catch (IOException e) {
             log.debug("{}", e.getMessage());
-            return List.of();
+            return resolved.servers();
         }
     }
 

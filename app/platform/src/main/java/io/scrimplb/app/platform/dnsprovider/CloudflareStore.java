@@ -1,16 +1,23 @@
 package io.scrimplb.app.platform.dnsprovider;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Manages DNS records through Cloudflare's API v4. See "DNS Records" and "Zones" at developers.cloudflare.com/api. */
 final class CloudflareStore implements RecordListStore {
     /** The TTL value that means "automatic". Cloudflare requires it for proxied records. */
     private static final long AUTOMATIC = 1;
 
-    private record Zone(String id, String name) {}
+    private record Zone(
+            String id,
+            String name,
+            @JsonProperty("name_servers") @Nullable List<String> nameServers) {}
 
     @Json.EmptyIfMissing
     private record DnsRecord(
@@ -59,13 +66,28 @@ final class CloudflareStore implements RecordListStore {
                         "", type, name, text ? '"' + value + '"' : value, proxied ? AUTOMATIC : ttlSeconds, proxied));
     }
 
+    @Override
+    public Hosting hosts(String zone) throws IOException {
+        return find(zone).isPresent() ? Hosting.YES : Hosting.NO;
+    }
+
+    @Override
+    public List<HostPort> nameServers(String zone) throws IOException {
+        return find(zone).map(Zone::nameServers).orElse(List.of()).stream()
+                .map(DnsLookups::nameServer)
+                .toList();
+    }
+
+    private Optional<Zone> find(String zone) throws IOException {
+        return api.list("/zones?name=" + zone, "result", Zone.class).stream()
+                .filter(found -> found.name().equalsIgnoreCase(zone))
+                .findFirst();
+    }
+
     private String zoneId(String zone) throws IOException {
-        for (Zone found : api.list("/zones?name=" + zone, "result", Zone.class)) {
-            if (found.name().equalsIgnoreCase(zone)) {
-                return found.id();
-            }
-        }
-        throw new IOException("the Cloudflare token has no access to the zone " + zone
-                + "; give the token the permissions Zone Read and DNS Edit for that zone");
+        return find(zone)
+                .map(Zone::id)
+                .orElseThrow(() -> new IOException("the Cloudflare token has no access to the zone " + zone
+                        + "; give the token the permissions Zone Read and DNS Edit for that zone"));
     }
 }

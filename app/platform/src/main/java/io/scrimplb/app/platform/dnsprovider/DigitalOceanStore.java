@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.dnsprovider;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.List;
@@ -28,6 +29,13 @@ final class DigitalOceanStore implements RecordListStore {
     @Override
     public long minTtlSeconds() {
         return 30;
+    }
+
+    @Override
+    public List<HostPort> nameServers(String zone) throws IOException {
+        return list(zone, zone, "NS", 0).entries().stream()
+                .map(entry -> DnsLookups.nameServer(entry.value()))
+                .toList();
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.IpLiteral;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -95,21 +96,43 @@ final class DnsLookups {
         return !owned(name, Type.SOA).isEmpty();
     }
 
-    List<String> nameServers(String zone) throws IOException {
-        return owned(zone, Type.NS).stream()
-                .map(record -> text(((NSRecord) record).getTarget()))
-                .sorted()
-                .toList();
+    /**
+     * The name servers of a zone, according to a resolver.
+     *
+     * @param isPublic whether the resolver has learnt them from the Internet. The resolver of a LAN may answer for a
+     *     domain by itself, with no name servers or with its own
+     */
+    record NameServers(List<HostPort> servers, boolean isPublic) {}
+
+    /** Returns the name servers of a zone, or none if they cannot be looked up. */
+    NameServers nameServers(String zone) {
+        try {
+            Message response = resolve(zone, Type.NS);
+            List<HostPort> servers = owned(response, absolute(zone), Type.NS).stream()
+                    .map(record -> text(((NSRecord) record).getTarget()))
+                    .sorted()
+                    .map(DnsLookups::nameServer)
+                    .toList();
+            return new NameServers(
+                    servers, !servers.isEmpty() && !response.getHeader().getFlag(Flags.AA));
+        } catch (IOException e) {
+            return new NameServers(List.of(), false);
+        }
+    }
+
+    /** Returns the DNS port of a host, whose name may end with a dot. */
+    static HostPort nameServer(String host) {
+        return new HostPort(host.replaceFirst("\\.$", ""), DNS_PORT);
     }
 
     /** Queries an authoritative server for the record, trying each of its addresses until one responds. */
-    Answer atNameServer(String server, TxtRecord record) {
+    Answer atNameServer(HostPort server, TxtRecord record) {
         for (int type : new int[] {Type.A, Type.AAAA}) {
-            for (InetAddress address : addresses(server, type)) {
+            for (InetAddress address : addresses(server.host(), type)) {
                 try {
                     Message query = query(record.name(), Type.TXT);
                     query.getHeader().unsetFlag(Flags.RD);
-                    Message response = transport.ask(new InetSocketAddress(address, DNS_PORT), query);
+                    Message response = transport.ask(new InetSocketAddress(address, server.port()), query);
                     if (isAnswer(response) && response.getHeader().getFlag(Flags.AA)) {
                         return contains(response, record) ? Answer.PRESENT : Answer.ABSENT;
                     }
@@ -134,6 +157,10 @@ final class DnsLookups {
     }
 
     private List<InetAddress> addresses(String server, int type) {
+        Optional<InetAddress> literal = IpLiteral.parse(server);
+        if (literal.isPresent()) {
+            return (literal.get() instanceof Inet4Address) == (type == Type.A) ? List.of(literal.get()) : List.of();
+        }
         try {
             return resolve(server, type).getSection(Section.ANSWER).stream()
                     .filter(record -> record.getType() == type)
@@ -151,11 +178,14 @@ final class DnsLookups {
                         record instanceof TXTRecord txt && txt.getStrings().contains(wanted.value()));
     }
 
-    /** Returns the records of the name itself, excluding records reached through a CNAME. */
     private List<Record> owned(String name, int type) throws IOException {
-        return resolve(name, type).getSection(Section.ANSWER).stream()
-                .filter(record ->
-                        record.getType() == type && text(record.getName()).equals(name))
+        return owned(resolve(name, type), absolute(name), type);
+    }
+
+    /** Returns the records of the name itself, excluding records reached through a CNAME. */
+    static List<Record> owned(Message response, Name name, int type) {
+        return response.getSection(Section.ANSWER).stream()
+                .filter(record -> record.getType() == type && record.getName().equals(name))
                 .toList();
     }
 
@@ -182,7 +212,11 @@ final class DnsLookups {
     }
 
     private static Message query(String name, int type) throws IOException {
-        return Message.newQuery(Record.newRecord(Name.fromString(name, Name.root), type, DClass.IN));
+        return Message.newQuery(Record.newRecord(absolute(name), type, DClass.IN));
+    }
+
+    private static Name absolute(String name) throws IOException {
+        return Name.fromString(name, Name.root);
     }
 
     private static String text(Name name) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.dnsprovider;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +64,16 @@ final class HetznerStore implements ProviderStore {
                 act("POST", recordSet + "/actions/change_ttl", new RrSet(wanted.ttlSeconds(), List.of()));
             }
         }
+    }
+
+    @Override
+    public List<HostPort> nameServers(String zone) throws IOException {
+        RrSet servers = find(zone, zone, "NS");
+        return servers == null
+                ? List.of()
+                : servers.records().stream()
+                        .map(record -> DnsLookups.nameServer(record.value()))
+                        .toList();
     }
 
     @Override

@@ -33,6 +33,11 @@ public final class JsonApi {
         public int status() {
             return status;
         }
+
+        /** Returns whether the API does not have what the path names, or rejects that name as invalid. */
+        boolean isUnknownName() {
+            return status == 400 || status == 404 || status == 422;
+        }
     }
 
     private final BoundedHttpClient http;

@@ -1,10 +1,25 @@
 package io.scrimplb.app.platform.dnsprovider;
 
 import io.scrimplb.io.BoundedHttpClient;
+import java.io.IOException;
 import java.util.function.Supplier;
 
 /** A DNS provider that can store both the load balancers' address records and ACME challenge records. */
 public interface ProviderStore extends RecordStore, TxtStore {
+    /** Requests the zone's name servers, because an API refuses that for a zone that it does not have. */
+    @Override
+    default Hosting hosts(String zone) throws IOException {
+        try {
+            nameServers(zone);
+            return Hosting.YES;
+        } catch (JsonApi.StatusException e) {
+            if (e.isUnknownName()) {
+                return Hosting.NO;
+            }
+            throw e;
+        }
+    }
+
     /**
      * Creates the store for a provider.
      *

@@ -1,10 +1,14 @@
 package io.scrimplb.app.platform.dnsprovider;
 
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Rcode;
@@ -42,21 +46,53 @@ final class Rfc2136Store implements ProviderStore {
         for (InetAddress address : wanted.addresses()) {
             update.add(Record.newRecord(name, type, DClass.IN, wanted.ttlSeconds(), address.getAddress()));
         }
-        send(update, wanted.zone());
+        send(update, wanted.zone(), "dns.update.zone");
+    }
+
+    /** A server that takes updates may refuse queries, so it can only confirm a zone. */
+    @Override
+    public Hosting hosts(String zone) throws IOException {
+        return ownData(absolute(zone), Type.SOA).isEmpty() ? Hosting.UNKNOWN : Hosting.YES;
+    }
+
+    /**
+     * Returns this server and those of the zone's NS records. This server's own address records are used if it has any,
+     * because a resolver that hides the zone also hides the name servers within it.
+     */
+    @Override
+    public List<HostPort> nameServers(String zone) throws IOException {
+        List<HostPort> servers = new ArrayList<>(List.of(config.server()));
+        for (Record record : ownData(absolute(zone), Type.NS)) {
+            Name server = record.getAdditionalName();
+            List<Record> addresses = ownData(server, Type.A);
+            servers.add(DnsLookups.nameServer(
+                    addresses.isEmpty()
+                            ? server.toString(true)
+                            : addresses.get(0).rdataToString()));
+        }
+        return servers;
+    }
+
+    /** Returns the records of a name if the server is authoritative for them. It may be a resolver too. */
+    private List<Record> ownData(Name name, int type) throws IOException {
+        Message query = Message.newQuery(Record.newRecord(name, type, DClass.IN));
+        query.getHeader().unsetFlag(Flags.RD);
+        Message response = new Message(exchange(query.toWire()));
+        return response.getHeader().getFlag(Flags.AA) ? DnsLookups.owned(response, name, type) : List.of();
     }
 
     @Override
     public void add(TxtRecord record) throws IOException {
         Update update = visibleUpdate(record.zone(), record.name());
         update.add(text(record));
-        send(update, record.zone());
+        send(update, record.zone(), "acme.dns.zone");
     }
 
     @Override
     public void remove(TxtRecord record) throws IOException {
         Update update = new Update(absolute(record.zone()));
         update.delete(text(record));
-        send(update, record.zone());
+        send(update, record.zone(), "acme.dns.zone");
     }
 
     private Record text(TxtRecord record) {
@@ -76,7 +112,8 @@ final class Rfc2136Store implements ProviderStore {
         return update;
     }
 
-    private void send(Update update, String zone) throws IOException {
+    /** @param setting the configuration key that names the zone */
+    private void send(Update update, String zone, String setting) throws IOException {
         TSIGRecord signed = key.generate(update, update.toWire(), Rcode.NOERROR, null);
         update.addRecord(signed, Section.ADDITIONAL);
         byte[] wire = exchange(update.toWire());
@@ -91,7 +128,8 @@ final class Rfc2136Store implements ProviderStore {
             throw new IOException(config.server() + " answered "
                     + (badKey
                             ? Rcode.TSIGstring(signature.getError()) + "; check the key and the clocks"
-                            : Rcode.string(response.getRcode()) + "; check that the key may update the zone " + zone));
+                            : Rcode.string(response.getRcode()) + "; if " + zone + " is not one of its zones, set "
+                                    + setting + ", and otherwise check that the key may update that zone"));
         }
         if (key.verify(response, wire, signed) != Rcode.NOERROR) {
             throw new IOException("the response from " + config.server() + " is not signed with the configured key");

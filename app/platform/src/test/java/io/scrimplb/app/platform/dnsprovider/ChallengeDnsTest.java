@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.io.BoundedHttpClient;
+import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -49,6 +55,9 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     private final Map<String, Long> hasValueFrom = new HashMap<>();
 
     private Predicate<String> reachable = server -> true;
+    /** Whether the resolver answers from its own data, as that of a LAN does for the LAN's domain. */
+    private boolean resolverAnswersItself;
+
     private long seconds;
     private int removals;
 
@@ -88,7 +97,7 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
             data = seconds >= hasValueFrom.getOrDefault(server, NEVER) ? List.of("other", "value") : List.of("other");
         }
         Message response = new Message(query.getHeader().getID());
-        response.getHeader().setFlag(server.equals(RESOLVER) ? Flags.RA : Flags.AA);
+        response.getHeader().setFlag(server.equals(RESOLVER) && !resolverAnswersItself ? Flags.RA : Flags.AA);
         for (String value : data) {
             response.addRecord(
                     Record.fromString(question.getName(), question.getType(), DClass.IN, 60, value, Name.root),
@@ -98,8 +107,11 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     }
 
     private ChallengeDns dns(boolean builtIn, Optional<String> zone) {
-        return new ChallengeDns(
-                () -> this, builtIn, zone, new DnsLookups(() -> List.of(new HostPort(RESOLVER, 53)), this::ask), this);
+        return new ChallengeDns(() -> this, builtIn, zone, lookups(), this);
+    }
+
+    private DnsLookups lookups() {
+        return new DnsLookups(() -> List.of(new HostPort(RESOLVER, 53)), this::ask);
     }
 
     private ChallengeDns dns() {
@@ -123,6 +135,108 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
                 .isEqualTo("shop.example.com");
         assertThatThrownBy(() -> dns().locate("_acme-challenge.a.test", "value", name -> true))
                 .hasMessageStartingWith("no zone in DNS contains _acme-challenge.a.test");
+    }
+
+    @Test
+    void aTopLevelDomainIsTheZoneOnlyIfItIsConfigured() throws IOException {
+        records.put("com SOA", records.remove("example.com SOA"));
+
+        assertThatThrownBy(this::locate).hasMessageContaining("set acme.dns.zone");
+        assertThat(zoneOf(dns(false, Optional.of("com")), NAME)).isEqualTo("com");
+        assertThat(zoneOf(dns(true, Optional.empty()), NAME))
+                .as("our own name servers need no zone")
+                .isNotEqualTo("com");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CLOUDFLARE", "DIGITALOCEAN", "HETZNER"})
+    void theProviderKnowsTheZoneThatTheResolverHidesOrInvents(Provider provider) throws IOException {
+        resolverAnswersItself = true;
+        for (String claimed : List.of("com", "co.uk", "lan.example.org", "example.net")) {
+            records.put(claimed + " SOA", records.get("example.com SOA"));
+        }
+        records.remove("example.com SOA");
+
+        try (LocalHttp api =
+                api("example.com", "example.co.uk", "example.org", "example.net", "sub.example.net", "internal")) {
+            ChallengeDns dns = dns(provider, api);
+
+            assertThat(zoneOf(dns, NAME)).isEqualTo("example.com");
+            assertThat(zoneOf(dns, "_acme-challenge.example.co.uk")).isEqualTo("example.co.uk");
+            assertThat(zoneOf(dns, "_acme-challenge.lan.example.org")).isEqualTo("example.org");
+            assertThat(zoneOf(dns, "_acme-challenge.sub.example.net")).isEqualTo("sub.example.net");
+            assertThat(zoneOf(dns, "_acme-challenge.nas.internal")).isEqualTo("internal");
+            assertThatThrownBy(() -> zoneOf(dns, "_acme-challenge.other.co.uk"))
+                    .hasMessageContainingAll("no zone that contains _acme-challenge.other.co.uk", "token");
+        }
+    }
+
+    @Test
+    void thePublicZoneIsPreferredToOneThatWasNeverDelegated() throws IOException {
+        try (LocalHttp api = api("example.com", "shop.example.com")) {
+            assertThat(zoneOf(dns(Provider.CLOUDFLARE, api), NAME)).isEqualTo("example.com");
+        }
+    }
+
+    @Test
+    void aProviderThatCannotBeAskedIsNamedOnlyIfTheResolverDoesNotKnowTheZoneEither() throws IOException {
+        try (LocalHttp api = new LocalHttp(exchange -> LocalHttp.text(exchange, 401, ""))) {
+            ChallengeDns dns = dns(Provider.HETZNER, api);
+            assertThat(zoneOf(dns, NAME)).isEqualTo("example.com");
+
+            records.put("com SOA", records.remove("example.com SOA"));
+            assertThatThrownBy(() -> zoneOf(dns, NAME)).hasMessageContaining("got status 401");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CLOUDFLARE", "DIGITALOCEAN", "HETZNER"})
+    void waitsForTheProvidersNameServersIfTheResolverHasNoneOrItsOwn(Provider provider) throws Exception {
+        resolverAnswersItself = true;
+        records.put("ns.provider.test A", List.of(SECOND));
+        try (LocalHttp api = api("example.com")) {
+            for (List<String> claimed : List.of(List.<String>of(), List.of("ns1.example.com."))) {
+                records.put("example.com NS", claimed);
+                seconds = 0;
+                hasValueFrom.put(SECOND, 20L);
+
+                dns(provider, api).await(RECORD);
+
+                assertThat(seconds).isBetween(20L, 30L);
+            }
+        }
+    }
+
+    private static String zoneOf(ChallengeDns dns, String name) throws IOException {
+        return dns.locate(name, "value", target -> true).zone();
+    }
+
+    private ChallengeDns dns(Provider provider, LocalHttp api) {
+        TxtStore store = ProviderStore.open(
+                new DnsProvider.Api(provider, URI.create(api.url()), "token"),
+                () -> BoundedHttpClient.direct(Patience.NEVER));
+        return new ChallengeDns(() -> store, false, Optional.empty(), lookups(), this);
+    }
+
+    /** Answers as all three providers do for an account with these zones. */
+    private static LocalHttp api(String... zones) throws IOException {
+        Map<String, String> answers = new HashMap<>();
+        for (String zone : zones) {
+            answers.put(
+                    "/zones?name=" + zone,
+                    "{'result': [{'id': 'z', 'name': '" + zone + "', 'name_servers': ['ns.provider.test']}]}");
+            answers.put(
+                    "/domains/" + zone + "/records?type=NS&name=" + zone + "&per_page=200",
+                    "{'domain_records': [{'id': 1, 'type': 'NS', 'name': '@', 'data': 'ns.provider.test'}]}");
+            answers.put(
+                    "/zones/" + zone + "/rrsets?name=@&type=NS",
+                    "{'rrsets': [{'records': [{'value': 'ns.provider.test.'}]}]}");
+        }
+        return new LocalHttp(exchange -> {
+            String path = exchange.getRequestURI().toString();
+            String answer = answers.getOrDefault(path, path.startsWith("/zones?") ? "{'result': []}" : "");
+            LocalHttp.text(exchange, answer.isEmpty() ? 404 : 200, answer.replace('\'', '"'));
+        });
     }
 
     @Test

@@ -49,7 +49,7 @@ public final class AcmeSchema implements ConfigSection {
             "zone",
             NetworkTypes.EXACT_DOMAIN,
             "DNS zone in which challenge records are created, such as example.com. If this key is not"
-                    + " set, or a record is outside this zone, the zone is looked up in DNS.");
+                    + " set, or a record is outside this zone, the provider is asked for the zone, and then DNS.");
     private static final Key<List<HostPort>> RESOLVERS = Key.of(
             "resolvers",
             new ListType<>("host or host:port", NetworkTypes.hostWithDefaultPort(53)),
