@@ -4,6 +4,7 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For {@code www.example.com}, the table tries that name, then {@code *.example.com} (RFC 6125, 6.4.3), and then the
  * default. The default is the first configured certificate. Certificates that the client does not support are skipped.
+ * A better {@link ServerCertificate.Standing} outweighs both an exact name and the type of key. It is judged at each
+ * handshake, so a certificate makes way at the moment when it expires.
  *
  * <p>A client that connects to an IP address sends no name (RFC 6066, 3), so it gets the certificate for the local
  * address of the connection. Behind NAT, the local address is not the address that the client used. The table therefore
@@ -23,28 +26,28 @@ import org.jspecify.annotations.Nullable;
  * <p>EC certificates are preferred to RSA, because they need a tenth of the CPU time.
  */
 public final class CertificateTable {
-    /**
-     * The certificates available for one host name: at most one with an elliptic curve key and one with an RSA key. If
-     * several have the same key type, the first one added wins.
-     */
-    private record Choice(
-            @Nullable ServerCertificate curve, @Nullable ServerCertificate rsa) {
+    /** The certificates available for one host name: those with elliptic curve keys first, and otherwise as added. */
+    private record Choice(List<ServerCertificate> candidates) {
         Choice with(ServerCertificate further) {
-            return further.isCurve()
-                    ? new Choice(curve == null ? further : curve, rsa)
-                    : new Choice(curve, rsa == null ? further : rsa);
+            List<ServerCertificate> all = new ArrayList<>(candidates);
+            all.add(further);
+            all.sort(Comparator.comparing(certificate -> !certificate.isCurve()));
+            return new Choice(all);
         }
 
         @Nullable
-        ServerCertificate suiting(ClientHello hello) {
-            if (curve != null && curve.suits(hello)) {
-                return curve;
+        ServerCertificate suiting(ClientHello hello, long nowMillis) {
+            ServerCertificate best = null;
+            for (ServerCertificate candidate : candidates) {
+                if (candidate.suits(hello)) {
+                    best = better(best, candidate, nowMillis);
+                }
             }
-            return rsa != null && rsa.suits(hello) ? rsa : null;
+            return best;
         }
     }
 
-    private static final Choice NONE = new Choice(null, null);
+    private static final Choice NONE = new Choice(List.of());
 
     /** A table without certificates, which rejects every handshake. */
     public static final CertificateTable EMPTY = new CertificateTable(List.of(), Map.of(), Map.of(), true);
@@ -121,15 +124,13 @@ public final class CertificateTable {
      * @param local the address to which the client connected, or null if it is unknown
      */
     public @Nullable ServerCertificate find(ClientHello hello, @Nullable InetAddress local) {
+        long now = System.currentTimeMillis();
         String name = hello.serverName();
         if (name != null) {
-            ServerCertificate found = exact.getOrDefault(name, NONE).suiting(hello);
-            if (found == null) {
-                int dot = name.indexOf('.');
-                found = dot < 0
-                        ? null
-                        : wildcards.getOrDefault(name.substring(dot + 1), NONE).suiting(hello);
-            }
+            int dot = name.indexOf('.');
+            Choice covering = dot < 0 ? NONE : wildcards.getOrDefault(name.substring(dot + 1), NONE);
+            ServerCertificate found =
+                    better(exact.getOrDefault(name, NONE).suiting(hello, now), covering.suiting(hello, now), now);
             if (found != null) {
                 return found;
             }
@@ -140,13 +141,22 @@ public final class CertificateTable {
             }
         } else if (local != null) {
             Choice translated = byFamily.getOrDefault(local.getAddress().length, NONE);
-            ServerCertificate found = byAddress.getOrDefault(local, translated).suiting(hello);
+            ServerCertificate found = byAddress.getOrDefault(local, translated).suiting(hello, now);
             if (found != null) {
                 return found;
             }
         }
-        ServerCertificate found = byDefault.suiting(hello);
+        ServerCertificate found = byDefault.suiting(hello, now);
         return found == null ? first : found;
+    }
+
+    /** Returns the certificate with the better standing, or {@code earlier} in a tie. */
+    private static @Nullable ServerCertificate better(
+            @Nullable ServerCertificate earlier, @Nullable ServerCertificate later, long nowMillis) {
+        if (earlier == null || later == null) {
+            return earlier == null ? later : earlier;
+        }
+        return later.standing(nowMillis).compareTo(earlier.standing(nowMillis)) < 0 ? later : earlier;
     }
 
     /** Returns the certificate that a browser gets for a host name or IP address, or null if the table is empty. */

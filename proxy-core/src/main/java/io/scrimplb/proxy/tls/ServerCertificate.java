@@ -19,7 +19,17 @@ import org.jspecify.annotations.Nullable;
  * leaves the configuration, so event loops must not keep a reference for later use. Thread-safe.
  */
 public final class ServerCertificate {
+    /** How suitable a certificate is for the names that it covers, from best to worst. */
+    enum Standing {
+        PREFERRED,
+        LAST_RESORT,
+        /** It has expired, or is not valid yet. */
+        INVALID
+    }
+
     private final CertificateSpec spec;
+    private final long notBeforeMillis;
+    private final long notAfterMillis;
     private final Set<String> names;
     private final Set<InetAddress> addresses;
     private final KeyKind kind;
@@ -42,6 +52,8 @@ public final class ServerCertificate {
         this.onDemand = onDemand;
         this.askingFactory = askingFactory;
         this.spec = spec;
+        this.notBeforeMillis = spec.chain().get(0).getNotBefore().getTime();
+        this.notAfterMillis = spec.chain().get(0).getNotAfter().getTime();
         this.names = names;
         this.addresses = CertificateValidator.addresses(spec.chain().get(0));
         this.kind = kind;
@@ -97,6 +109,13 @@ public final class ServerCertificate {
     /** Returns the IP addresses in the certificate. */
     public Set<InetAddress> addresses() {
         return addresses;
+    }
+
+    Standing standing(long nowMillis) {
+        if (nowMillis < notBeforeMillis || nowMillis >= notAfterMillis) {
+            return Standing.INVALID;
+        }
+        return spec.lastResort() ? Standing.LAST_RESORT : Standing.PREFERRED;
     }
 
     boolean isCurve() {

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -25,6 +26,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +43,8 @@ import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS with clients: versions, certificates by name and type of key, refusals, and what applications learn. */
 final class TlsTest {
@@ -127,6 +131,38 @@ final class TlsTest {
         assertThat(TlsClient.asking("unknown.example").shown(address))
                 .isEqualTo(EC.chain().get(0));
         assertThat(TlsClient.asking("").shown(address)).isEqualTo(EC.chain().get(0));
+    }
+
+    @EveryEngine
+    void aLastResortServesOnlyTheNamesWithoutAnotherValidCertificate(TlsEngine engine) throws Exception {
+        proxy.by(engine);
+        CertificateSpec lastResort = TestAuthority.SHARED
+                .ec("app.example", "one.apps.example", "*.other.example")
+                .asLastResort();
+        CertificateSpec wildcard = TestAuthority.SHARED.ec("*.apps.example");
+        CertificateSpec expired =
+                TestAuthority.SHARED.validFrom(Instant.now().minus(Duration.ofDays(31)), "old.other.example");
+        InetSocketAddress address = start(secure(lastResort, RSA, wildcard, expired));
+
+        assertThat(TlsClient.asking("app.example").shown(address)).isIn(RSA.chain());
+        assertThat(TlsClient.asking("one.apps.example").shown(address)).isIn(wildcard.chain());
+        assertThat(TlsClient.asking("new.other.example").shown(address)).isIn(lastResort.chain());
+        assertThat(TlsClient.asking("old.other.example").shown(address)).isIn(lastResort.chain());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-31, 2})
+    void aCertificateOutsideItsDatesDisplacesNoValidOne(int startInDays) throws Exception {
+        Instant start = Instant.now().plus(Duration.ofDays(startInDays));
+        InetSocketAddress address = start(secure(
+                TestAuthority.SHARED.validFrom(start, "app.example"),
+                TestAuthority.SHARED.validFrom(start, "one.apps.example"),
+                RSA,
+                TestAuthority.SHARED.ec("*.apps.example")));
+
+        for (String host : List.of("app.example", "one.apps.example")) {
+            assertThatCode(() -> TlsClient.asking(host).shown(address)).as(host).doesNotThrowAnyException();
+        }
     }
 
     @EveryEngine

@@ -108,6 +108,13 @@ public final class TestAuthority {
         return new CertificateSpec(name, List.of(sign(name, pair, List.of(), false, issued)), pair.getPrivate());
     }
 
+    /** A P-256 certificate for a host name, which is valid for 30 days from a time. */
+    public CertificateSpec validFrom(Instant start, String name) {
+        KeyPair pair = generate("EC", "secp256r1");
+        List<GeneralName> names = List.of(new GeneralName(GeneralName.dNSName, name));
+        return new CertificateSpec(name, List.of(sign(name, pair, names, false, start)), pair.getPrivate());
+    }
+
     private CertificateSpec spec(KeyPair pair, String... names) {
         GeneralName[] alternatives = new GeneralName[names.length];
         for (int i = 0; i < names.length; i++) {

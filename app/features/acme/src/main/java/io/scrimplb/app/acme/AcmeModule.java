@@ -55,6 +55,7 @@ public final class AcmeModule implements FeatureModule {
                         balancer.peers(),
                         balancer.roster(),
                         balancer.clock()),
+                balancer.certificates(),
                 balancer.isReplacing());
         balancer.extend(acme);
         wildcards.onChange(acme::settingsChanged);

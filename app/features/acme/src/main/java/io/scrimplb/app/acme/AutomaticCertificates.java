@@ -2,6 +2,7 @@ package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -28,6 +29,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     private final Supplier<TlsConfig> tls;
     private final Function<TlsConfig, Feature> factory;
     private final Supplier<List<String>> wildcards;
+    private final CertificateRegistry registry;
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
 
@@ -54,10 +56,12 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
             Supplier<TlsConfig> tls,
             Supplier<List<String>> wildcards,
             Function<TlsConfig, Feature> factory,
+            CertificateRegistry registry,
             boolean replacing) {
         this.tls = tls;
         this.wildcards = wildcards;
         this.factory = factory;
+        this.registry = registry;
         this.replacing = replacing;
     }
 
@@ -98,6 +102,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
 
     private synchronized void follow() {
         TlsConfig now = tls.get();
+        registry.setAutomatic(now.ordersCertificates());
         if (service == null && now.ordersCertificates() && context != null && !closed) {
             var made = (AcmeService) factory.apply(now);
             if (replacing) {

@@ -20,6 +20,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +59,10 @@ public final class CertificateRegistry {
      */
     private static final int MAX_HOSTS = 100;
 
+    /** Cloudflare has one CA for origin certificates with RSA keys, and one for those with EC keys. */
+    private static final Pattern CLOUDFLARE_ORIGIN_CA =
+            Pattern.compile("CloudFlare Origin SSL (ECC )?Certificate Authority", Pattern.CASE_INSENSITIVE);
+
     private final Clock clock;
     private final Map<CertificateSource, List<CertificateEntry>> entries = new EnumMap<>(CertificateSource.class);
     private List<ChallengeSpec> challenges = List.of();
@@ -64,6 +71,7 @@ public final class CertificateRegistry {
 
     private List<CertificateSpec> shownLocal = List.of();
     private boolean localRootPublished;
+    private boolean automatic;
     private Set<String> routedHosts = Set.of();
 
     private @Nullable CertificateSpec selfSigned;
@@ -89,6 +97,27 @@ public final class CertificateRegistry {
     public synchronized void replace(CertificateSource origin, List<CertificateEntry> now) {
         entries.put(origin, List.copyOf(now));
         notifyIfChanged();
+    }
+
+    /** Sets whether certificates are ordered from a CA. */
+    public synchronized void setAutomatic(boolean on) {
+        automatic = on;
+        notifyIfChanged();
+    }
+
+    /**
+     * Returns whether a certificate serves only the hosts that have nothing better. That is true of a Cloudflare origin
+     * certificate, which browsers refuse, while automatic certificates are on.
+     */
+    public synchronized boolean isLastResort(CertificateSpec certificate) {
+        return automatic
+                && CLOUDFLARE_ORIGIN_CA
+                        .matcher(certificate
+                                .chain()
+                                .get(0)
+                                .getIssuerX500Principal()
+                                .getName())
+                        .find();
     }
 
     /** Sets the hosts of all routes, including wildcards and {@code *}. */
@@ -128,6 +157,7 @@ public final class CertificateRegistry {
                 certificates.add(upload);
             }
         }
+        certificates.replaceAll(certificate -> isLastResort(certificate) ? certificate.asLastResort() : certificate);
         return new TlsMaterial(
                 expiredLast(certificates, clock.instant()),
                 working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
@@ -142,16 +172,34 @@ public final class CertificateRegistry {
      */
     public synchronized List<CertificateStatus> status() {
         Instant now = clock.instant();
+        List<CertificateSpec> served = material().certificates();
+        Set<String> lastResort = hostsAt(now, served.stream().filter(CertificateSpec::lastResort));
+        Set<String> better = lastResort.isEmpty()
+                ? Set.of()
+                : hostsAt(now, served.stream().filter(certificate -> !certificate.lastResort()));
         List<CertificateStatus> shown = new ArrayList<>();
         entries.forEach((origin, list) -> {
             for (CertificateEntry entry : list) {
-                if (origin != CertificateSource.UPLOADED
+                if (origin == CertificateSource.ACME
+                        && CertificateNames.covers(lastResort, entry.name())
+                        && !CertificateNames.covers(better, entry.name())) {
+                    // An automatic certificate that has expired is not in use, so its dates do not matter.
+                    shown.add(new CertificateStatus(
+                            entry.name(),
+                            origin,
+                            List.of(),
+                            null,
+                            null,
+                            entry.problem().orElse(null),
+                            null,
+                            true));
+                } else if (origin != CertificateSource.UPLOADED
                         || !isSuperseded(entry.certificate().orElseThrow())) {
                     shown.add(status(origin, entry, now));
                 }
             }
         });
-        if (selfSigned != null && material().certificates().isEmpty() && shownLocal.isEmpty()) {
+        if (selfSigned != null && served.isEmpty() && shownLocal.isEmpty()) {
             shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
         }
         return shown;
@@ -174,13 +222,32 @@ public final class CertificateRegistry {
         return hosts;
     }
 
-    /** Returns the hosts that need no automatic certificate: those of valid files, and of uploads that are not due. */
+    /**
+     * Returns the hosts that need no automatic certificate: those of valid files and of uploads that are not due, unless
+     * they are a last resort.
+     */
     public synchronized Set<String> hostsCoveredByOperator() {
-        Set<String> hosts = hostsOfValid(CertificateSource.FILE);
-        for (CertificateSpec upload : uploads(false)) {
-            hosts.addAll(CertificateNames.hosts(upload.chain().get(0)));
-        }
-        return hosts;
+        return hostsAt(clock.instant(), operatorsCertificates().filter(certificate -> !isLastResort(certificate)));
+    }
+
+    private Stream<CertificateSpec> operatorsCertificates() {
+        return Stream.concat(
+                working(entries.getOrDefault(CertificateSource.FILE, List.of())).stream(), uploads(false).stream());
+    }
+
+    /** Returns the hosts of those certificates that are valid at the given time. */
+    public static Set<String> hostsAt(Instant now, Stream<CertificateSpec> certificates) {
+        return certificates
+                .filter(certificate -> isValid(certificate, now))
+                .flatMap(certificate ->
+                        CertificateNames.hosts(certificate.chain().get(0)).stream())
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    private static boolean isValid(CertificateSpec certificate, Instant now) {
+        X509Certificate leaf = certificate.chain().get(0);
+        return !now.isBefore(leaf.getNotBefore().toInstant())
+                && now.isBefore(leaf.getNotAfter().toInstant());
     }
 
     /** Returns whether an upload is so close to its expiry that other certificates should take over. */
@@ -190,14 +257,17 @@ public final class CertificateRegistry {
 
     /**
      * Returns whether an upload is due, and other certificates cover every host for which a route needs it. It is then
-     * withdrawn, because the proxy would prefer its exact name to a wildcard even after it has expired.
+     * withdrawn, because the proxy would prefer its exact name to a wildcard.
      */
     public synchronized boolean isSuperseded(CertificateSpec upload) {
         if (!isDue(upload, clock.instant())) {
             return false;
         }
         Set<String> needed = routedHostsOf(upload);
-        Set<String> successors = hostsCoveredByOperator();
+        Instant now = clock.instant();
+        // A last resort is no successor for a certificate that browsers still accept.
+        boolean isAccepted = isValid(upload, now) && !isLastResort(upload);
+        Set<String> successors = isAccepted ? hostsCoveredByOperator() : hostsAt(now, operatorsCertificates());
         successors.addAll(hostsOfValid(CertificateSource.ACME));
         return !needed.isEmpty() && needed.stream().allMatch(host -> CertificateNames.covers(successors, host));
     }
@@ -256,13 +326,7 @@ public final class CertificateRegistry {
         }
         List<CertificateSpec> kept = new ArrayList<>(certificates);
         kept.removeAll(expired);
-        Set<String> valid = new HashSet<>();
-        for (CertificateSpec certificate : kept) {
-            X509Certificate leaf = certificate.chain().get(0);
-            if (!now.isBefore(leaf.getNotBefore().toInstant())) {
-                valid.addAll(CertificateNames.hosts(leaf));
-            }
-        }
+        Set<String> valid = hostsAt(now, kept.stream());
         for (CertificateSpec certificate : expired) {
             List<String> hosts = CertificateNames.hosts(certificate.chain().get(0));
             if (hosts.isEmpty() || !hosts.stream().allMatch(host -> CertificateNames.covers(valid, host))) {
@@ -295,7 +359,7 @@ public final class CertificateRegistry {
         return created;
     }
 
-    private static CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {
+    private CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {
         Problem problem = entry.problem().orElse(null);
         if (entry.certificate().isEmpty()) {
             return new CertificateStatus(entry.name(), origin, List.of(), null, null, problem, null);
@@ -308,7 +372,8 @@ public final class CertificateRegistry {
                 leaf.getNotBefore().toInstant(),
                 leaf.getNotAfter().toInstant(),
                 problem,
-                dateProblem(entry.name(), leaf, now).orElse(null));
+                dateProblem(entry.name(), leaf, now).orElse(null),
+                isLastResort(entry.certificate().get()));
     }
 
     /** Returns a warning if the certificate has expired, expires soon or is not yet valid. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param notAfter the end of validity; null if the certificate is missing
  * @param sourceProblem the problem reported by the source, such as an unreadable file
  * @param expiry a warning that the certificate has expired, expires soon or is not yet valid
+ * @param onlyBehindCloudflare whether this is a Cloudflare origin certificate that is a last resort, or a missing
+ *     automatic certificate for whose host such a certificate is served
  */
 public record CertificateStatus(
         String name,
@@ -24,9 +26,27 @@ public record CertificateStatus(
         @Nullable Instant notBefore,
         @Nullable Instant notAfter,
         @Nullable Problem sourceProblem,
-        @Nullable Problem expiry) {
+        @Nullable Problem expiry,
+        boolean onlyBehindCloudflare) {
     public CertificateStatus {
         hosts = List.copyOf(hosts);
+    }
+
+    /** Describes a certificate that has nothing to do with Cloudflare. */
+    public CertificateStatus(
+            String name,
+            CertificateSource origin,
+            List<String> hosts,
+            @Nullable Instant notBefore,
+            @Nullable Instant notAfter,
+            @Nullable Problem sourceProblem,
+            @Nullable Problem expiry) {
+        this(name, origin, hosts, notBefore, notAfter, sourceProblem, expiry, false);
+    }
+
+    /** Returns whether this is a missing automatic certificate for which a Cloudflare origin certificate stands in. */
+    public boolean hasStandIn() {
+        return onlyBehindCloudflare && notAfter == null;
     }
 
     /** Returns whether this certificate is being ordered from a CA for the first time, with no failure so far. */
@@ -39,7 +59,7 @@ public record CertificateStatus(
      * certificate's source, such as an unreadable file, is attached as the cause.
      */
     public Optional<Problem> fault() {
-        if (sourceProblem == null || isBeingOrdered()) {
+        if (sourceProblem == null || isBeingOrdered() || hasStandIn()) {
             return dateProblem().map(problem -> switch (origin) {
                 case FILE -> problem.withCause(PlatformProblem.CERTIFICATE_FILE_OUTDATED.about(name));
                 case UPLOADED -> problem.withCause(PlatformProblem.CERTIFICATE_UPLOAD_OUTDATED.about(name));

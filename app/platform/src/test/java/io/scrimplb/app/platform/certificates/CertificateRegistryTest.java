@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.TestProblems;
+import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
+import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,9 +16,13 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CertificateRegistryTest {
     private final TestCertificateAuthority authority = TestCertificateAuthority.root("root");
@@ -74,6 +80,92 @@ class CertificateRegistryTest {
 
         registry.setRoutedHosts(Set.of("a.test", "*"));
         assertThat(registry.material().certificates()).containsExactly(wildcard, upload);
+    }
+
+    private static CertificateSpec origin(Duration left, String... hosts) {
+        var issued = TestCertificateAuthority.cloudflareOrigin().issueFor(left, hosts);
+        return new CertificateSpec(hosts[0], issued.chain(), issued.pair().getPrivate());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ST=California, OU=CloudFlare Origin SSL Certificate Authority, O="CloudFlare, Inc.", C=US | true
+            OU=CloudFlare Origin SSL ECC Certificate Authority, O="CloudFlare, Inc.", C=US            | true
+            CN=Cloudflare Inc ECC CA-3, O="Cloudflare, Inc.", C=US                                    | false
+            """)
+    void anOriginCertificateIsRecognisedByItsIssuer(String issuer, boolean expected) {
+        var issued = authority.issue("a.test");
+        X509Certificate leaf = new CertificateWriter(
+                        new X500Principal(issuer),
+                        CertificateWriter.name("a.test"),
+                        issued.pair().getPublic(),
+                        Instant.EPOCH,
+                        Instant.now())
+                .sign(issued.pair().getPrivate());
+        registry.setAutomatic(true);
+
+        assertThat(registry.isLastResort(new CertificateSpec(
+                        "a.test", List.of(leaf), issued.pair().getPrivate())))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void anOriginCertificateIsLikeAnyOtherWhileAutomaticOnesAreOff() {
+        CertificateSpec origin = origin(Duration.ofDays(5_000), "*.a.test");
+        show(CertificateSource.FILE, origin);
+        registry.setAutomatic(true);
+        assertThat(registry.hostsCoveredByOperator()).isEmpty();
+        assertThat(registry.material().certificates()).containsExactly(origin.asLastResort());
+
+        registry.setAutomatic(false);
+        assertThat(registry.hostsCoveredByOperator()).containsExactly("*.a.test");
+        assertThat(registry.material().certificates()).containsExactly(origin);
+        assertThat(registry.status()).noneMatch(CertificateStatus::onlyBehindCloudflare);
+    }
+
+    @Test
+    void aFailedOrderIsNoProblemWhileAValidOriginCertificateStandsIn() {
+        Optional<Problem> failed = Optional.of(TestProblems.of("certificate", "does not resolve"));
+        registry.setAutomatic(true);
+        show(CertificateSource.UPLOADED, origin(Duration.ofDays(5_000), "*.a.test"));
+        registry.replace(
+                CertificateSource.ACME,
+                List.of(
+                        new CertificateEntry("missing.a.test", Optional.empty(), failed),
+                        new CertificateEntry(
+                                "expired.a.test",
+                                Optional.of(certificateFor(Duration.ofHours(-1), "expired.a.test")),
+                                failed),
+                        new CertificateEntry("valid.a.test", Optional.of(certificate("valid.a.test")), failed),
+                        new CertificateEntry("b.test", Optional.empty(), failed)));
+        assertThat(registry.status())
+                .filteredOn(status -> status.fault().isPresent())
+                .extracting(CertificateStatus::name)
+                .containsExactly("valid.a.test", "b.test");
+
+        show(CertificateSource.UPLOADED, origin(Duration.ofHours(-1), "*.a.test"));
+        assertThat(registry.status()).allMatch(status -> status.fault().isPresent());
+    }
+
+    @Test
+    void anOriginCertificateSupersedesOnlyUploadsThatBrowsersRefuseToo() {
+        registry.setAutomatic(true);
+        registry.setRoutedHosts(Set.of("a.test"));
+        show(CertificateSource.UPLOADED, origin(Duration.ofDays(5_000), "*.test"));
+
+        assertThat(registry.isSuperseded(certificateFor(Duration.ofDays(5), "a.test")))
+                .isFalse();
+        assertThat(registry.isSuperseded(certificateFor(Duration.ofHours(-1), "a.test")))
+                .isTrue();
+        assertThat(registry.isSuperseded(origin(Duration.ofDays(5), "a.test"))).isTrue();
+    }
+
+    @Test
+    void aFileThatIsNotValidYetKeepsNoAutomaticCertificateAway() {
+        var early = new CertificateRegistry(Clock.offset(Clock.systemUTC(), Duration.ofDays(-101)));
+        early.replace(CertificateSource.FILE, List.of(CertificateEntry.of(certificate("a.test"))));
+
+        assertThat(early.hostsCoveredByOperator()).isEmpty();
     }
 
     @Test

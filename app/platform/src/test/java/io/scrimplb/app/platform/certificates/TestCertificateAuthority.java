@@ -57,6 +57,11 @@ public final class TestCertificateAuthority {
                 name, pair, signed(name, pair, name, pair, true, List.of(), Duration.ofDays(10)));
     }
 
+    /** Has the name of Cloudflare's CA for origin certificates with EC keys. */
+    public static TestCertificateAuthority cloudflareOrigin() {
+        return root("CloudFlare Origin SSL ECC Certificate Authority");
+    }
+
     /** An authority below this one. */
     public TestCertificateAuthority intermediate(String below) {
         KeyPair own = P256.generate();

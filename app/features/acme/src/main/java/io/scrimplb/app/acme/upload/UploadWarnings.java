@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Says what visitors would notice if a certificate were uploaded or removed now. Used for one request. */
@@ -65,6 +64,11 @@ final class UploadWarnings {
                     .ifPresent(hosts -> warnings.add(
                             "It replaces the certificate " + old.name() + ", but does not cover " + hosts + "."));
         }
+        if (certificates.isLastResort(added)) {
+            warnings.add("A Cloudflare origin certificate works only for domains behind Cloudflare's proxy,"
+                    + " so it will be served only for domains that have no other valid certificate.");
+            return warnings;
+        }
         if (hosts(added).stream().anyMatch(certificates.hostsOfValid(CertificateSource.FILE)::contains)) {
             warnings.add(
                     "A certificate file in the configuration has one of these names too, and may be served instead.");
@@ -94,10 +98,12 @@ final class UploadWarnings {
         if (certificates.isSuperseded(removed)) {
             return List.of();
         }
-        Set<String> remaining = certificates.material().certificates().stream()
-                .filter(other -> !other.equals(removed))
-                .flatMap(other -> hosts(other).stream())
-                .collect(Collectors.toSet());
+        boolean isLastResort = certificates.isLastResort(removed);
+        Set<String> remaining = CertificateRegistry.hostsAt(
+                now,
+                certificates.material().certificates().stream()
+                        .filter(other -> !other.chain().equals(removed.chain()))
+                        .filter(other -> isLastResort || !other.lastResort()));
         List<String> affected = certificates.routedHostsOf(removed).stream()
                 .filter(host -> !CertificateNames.covers(remaining, host))
                 .toList();

@@ -160,6 +160,11 @@ public enum DoctorFinding implements ProblemCode {
             "certificates",
             "All certificates are valid and cover all domains. The next to expire is {certificate}, in {days}"
                     + " days.")),
+    ONLY_BEHIND_CLOUDFLARE(
+            unknown(
+                    "certificates",
+                    "Only behind Cloudflare: {domains}. Browsers that connect directly refuse an origin certificate.",
+                    "If a domain does not use Cloudflare's proxy, run 'scrimp certs' to see why it has no automatic certificate.")),
     CERTIFICATE_FILES_VALID(passed("certificates", "The certificate files are readable and valid.")),
     CERTIFICATE_FILE_ERROR(error("certificates", "A certificate file cannot be used", "{error}.", "")),
     CERTIFICATE_FILE_WARNING(warning("certificates", "A certificate file needs attention", "{warning}.", "")),

@@ -60,7 +60,7 @@ public final class CertsCommand {
                     certificate.hosts().isEmpty() ? certificate.name() : String.join(", ", certificate.hosts()),
                     certificate.source(),
                     end == null ? "-" : LocalDate.ofInstant(end, ZoneOffset.UTC).toString(),
-                    certificate.problem().orElse(end == null ? "not issued yet" : whenIssued));
+                    certificate.problem().or(certificate::note).orElse(end == null ? "not issued yet" : whenIssued));
         }
         table.lines().forEach(context.out()::println);
     }

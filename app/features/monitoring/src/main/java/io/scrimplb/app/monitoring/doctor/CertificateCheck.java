@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,9 @@ import java.util.Set;
 final class CertificateCheck {
     static final String NAME = "certificates";
 
+    /** Maximum number of domains listed in one message. */
+    private static final int MAX_LISTED = 10;
+
     private CertificateCheck() {}
 
     static List<Problem> run(List<CertificateStatus> certificates, Instant now) {
@@ -30,13 +34,21 @@ final class CertificateCheck {
         }
         if (certificates.stream()
                 .anyMatch(certificate -> certificate.origin() == CertificateSource.SELF_SIGNED
+                        || certificate.hasStandIn()
                         || certificate.problem().isPresent())) {
-            // Report only the certificates that are still being ordered. Other certificate problems are already shown
-            // elsewhere.
-            return certificates.stream()
+            // Report only what is not a problem, because problems are already shown elsewhere.
+            List<Problem> findings = new ArrayList<>();
+            certificates.stream()
                     .filter(CertificateStatus::isBeingOrdered)
-                    .flatMap(certificate -> certificate.problem().stream())
+                    .forEach(certificate -> certificate.problem().ifPresent(findings::add));
+            List<String> proxied = certificates.stream()
+                    .filter(CertificateStatus::hasStandIn)
+                    .map(CertificateStatus::name)
                     .toList();
+            if (!proxied.isEmpty()) {
+                findings.add(onlyBehindCloudflare(proxied));
+            }
+            return findings;
         }
 
         return certificates.stream()
@@ -61,8 +73,11 @@ final class CertificateCheck {
                         certificate.notAfter() == null ? Set.of(certificate.name()) : Set.copyOf(certificate.hosts()),
                         host))
                 .toList();
-        if (matching.stream().anyMatch(CertificateCheck::isValid)) {
+        if (matching.stream().anyMatch(certificate -> isValid(certificate) && !certificate.onlyBehindCloudflare())) {
             return Optional.empty();
+        }
+        if (matching.stream().anyMatch(certificate -> certificate.hasStandIn() && !certificate.isBeingOrdered())) {
+            return Optional.of(onlyBehindCloudflare(List.of(host)));
         }
         Problem missing = acme || CertificateNames.isLocal(host)
                 ? PlatformProblem.CERTIFICATE_BEING_ORDERED.about(host)
@@ -71,6 +86,10 @@ final class CertificateCheck {
                 .flatMap(certificate -> certificate.problem().stream())
                 .findFirst()
                 .orElse(missing));
+    }
+
+    private static Problem onlyBehindCloudflare(List<String> domains) {
+        return DoctorFinding.ONLY_BEHIND_CLOUDFLARE.of(arg("domains", Problem.listed(domains, MAX_LISTED)));
     }
 
     private static boolean isValid(CertificateStatus certificate) {

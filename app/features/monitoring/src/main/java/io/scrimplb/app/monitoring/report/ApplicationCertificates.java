@@ -29,6 +29,8 @@ final class ApplicationCertificates {
     /** From best to worst. */
     enum State {
         VALID,
+        /** It is a Cloudflare origin certificate, which browsers refuse. */
+        ONLY_BEHIND_CLOUDFLARE,
         ORDERING,
         /** There is none, or it has expired or is not valid yet. */
         MISSING
@@ -101,11 +103,12 @@ final class ApplicationCertificates {
         boolean isValid = certificate.notAfter() != null
                 && certificate.dateProblem().stream()
                         .allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
+        State ifValid = certificate.onlyBehindCloudflare() ? State.ONLY_BEHIND_CLOUDFLARE : State.VALID;
         State otherwise = certificate.isBeingOrdered() ? State.ORDERING : State.MISSING;
         Optional<Problem> fault = certificate.fault();
         return new Coverage(
                 domain,
-                isValid ? State.VALID : otherwise,
+                isValid ? ifValid : otherwise,
                 certificate.name(),
                 certificate.origin().label(),
                 certificate.notAfter(),

@@ -244,7 +244,12 @@ function Versions({ application: { name, versions = [] } }) {
 
 /** @param {NonNullable<Api.Application['certificate']>} certificate */
 function certificateLink({ state, name, 'not-after': end }) {
-  const text = { valid: end && `Valid until ${date(end)}`, ordering: 'Being ordered', missing: 'None' }[state];
+  const text = {
+    valid: end && `Valid until ${date(end)}`,
+    'only-behind-cloudflare': 'Only behind Cloudflare',
+    ordering: 'Being ordered',
+    missing: 'None',
+  }[state];
   return html`<a href=${withQuery('#/certificates', { filter: name })}>${text}</a>`;
 }
 

@@ -74,15 +74,15 @@ function turnOnHttps(title) {
  * @param {Api.Certificates} answer
  */
 const certificatePace = ({ certificates }) =>
-  certificates.length && certificates.every(entry => entry['not-after']) ? 10000 : 2000;
+  certificates.length && certificates.every(entry => entry['not-after'] || entry.note) ? 10000 : 2000;
 
 /** @param {string} end */
 const daysLeft = end => Math.floor((Date.parse(end) - Date.now()) / 864e5);
 
 /** @type {(certificate: Api.Certificate) => MarkState} */
-function certificateMark({ problem, source, 'not-after': end }) {
+function certificateMark({ problem, note, source, 'not-after': end }) {
   if (problem) return end && daysLeft(end) < 0 ? 'error' : 'warning';
-  if (!end) return 'waiting';
+  if (!end && !note) return 'waiting';
   return source === 'self-signed' ? 'warning' : 'ok';
 }
 
@@ -103,8 +103,8 @@ function certificateName(certificate) {
  *
  * @param {Api.Certificate} certificate
  */
-function certificateNote({ problem, source, 'not-after': end }) {
-  if (!problem) return null;
+function certificateNote({ problem, note, source, 'not-after': end }) {
+  if (!problem) return note ? html`<small>${note}</small>` : null;
   if (source !== 'acme') return html`<small class="warning">${sentence(problem)}</small>`;
   const failure = end ? 'The renewal failed' : 'The order failed';
   return html`
@@ -120,7 +120,7 @@ const validity = ({ 'not-after': end }) =>
 
 /** @param {Api.Certificate} certificate */
 function renewButton(certificate) {
-  const text = certificate.problem ? 'Try again now' : 'Renew';
+  const text = certificate.problem || certificate.note ? 'Try again now' : 'Renew';
   return html`
     <button type="button" aria-label="${text}: ${certificate.name}" onClick=${() => renew(certificate)}>
       ${text}…

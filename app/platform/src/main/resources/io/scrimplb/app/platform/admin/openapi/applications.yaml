@@ -532,6 +532,7 @@ components:
         not-before: {$ref: "#/components/schemas/Time"}
         not-after: {$ref: "#/components/schemas/Time"}
         problem: {type: string}
+        note: {type: string, description: "A limit that is no problem, such as Only behind Cloudflare"}
         load-balancers: {$ref: "#/components/schemas/Names"}
     Seed:
       type: object

@@ -162,7 +162,7 @@ components:
               required: [domain, state]
               properties:
                 domain: {type: string}
-                state: {enum: [valid, ordering, missing], description: An expired certificate counts as missing}
+                state: {enum: [valid, only-behind-cloudflare, ordering, missing], description: An expired certificate counts as missing}
                 name: {type: string, description: Its name in the list of certificates}
                 source: {type: string}
                 not-after: {$ref: "#/components/schemas/Time"}
