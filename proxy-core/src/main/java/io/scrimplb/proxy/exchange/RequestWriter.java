@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the request head that is sent to an endpoint. It copies the client's headers, except hop-by-hop headers, and
- * adds the {@code X-Forwarded-*} headers.
+ * adds the {@code X-Forwarded-*} headers. Each forwarding header gets one line, because some applications refuse more.
  */
 public final class RequestWriter {
     /** Identifies health checks in the access logs of applications. */
@@ -164,16 +164,24 @@ public final class RequestWriter {
             boolean passes = switch (lines.kind[i]) {
                 case HeaderField.HOST -> withHost;
                 case HeaderField.TRAILER -> head.unknownLength();
-                default -> HeaderField.isForwarded(lines.kind[i], trusted);
+                default ->
+                    HeaderField.isForwarded(lines.kind[i], trusted)
+                            && !(HeaderField.isForwarding(lines.kind[i]) && lines.isRepeatedLater(i));
             };
-            if (passes && (edits == null || !edits.drops(head.bytes, lines.nameStart[i], lines.nameEnd[i]))) {
+            passes = passes && (edits == null || !edits.drops(head.bytes, lines.nameStart[i], lines.nameEnd[i]));
+            if (passes && !lines.isForwardingList(i)) {
                 if (runStart < 0) {
                     runStart = lines.nameStart[i];
                 }
                 runEnd = lines.lineEnd(i);
-            } else if (runStart >= 0) {
+                continue;
+            }
+            if (runStart >= 0) {
                 out.put(head.bytes, runStart, runEnd);
                 runStart = -1;
+            }
+            if (passes) {
+                joinList(lines, i, out);
             }
         }
         if (runStart >= 0) {
@@ -229,8 +237,8 @@ public final class RequestWriter {
                         out.put(LIST_SEPARATOR);
                     }
                 }
-                case HeaderField.X_FORWARDED_PROTO -> protoLine = protoLine == NO_LINE ? i : protoLine;
-                case HeaderField.X_FORWARDED_HOST -> hostLine = hostLine == NO_LINE ? i : hostLine;
+                case HeaderField.X_FORWARDED_PROTO -> protoLine = i;
+                case HeaderField.X_FORWARDED_HOST -> hostLine = i;
                 case HeaderField.X_FORWARDED_PORT -> portGiven = true;
                 default -> {}
             }
@@ -253,6 +261,21 @@ public final class RequestWriter {
     }
 
     /**
+    /** Writes one line with the entries of all lines of a list, such as {@code Forwarded}, up to its last line. */
+    private static void joinList(HeaderLines lines, int last, HeadBuffer out) {
+        out.put(lines.bytes, lines.nameStart[last], lines.valueStart[last]);
+        int start = out.length();
+        for (int i = 0; i <= last; i++) {
+            if (lines.haveSameName(i, last) && lines.valueEnd[i] > lines.valueStart[i]) {
+                if (out.length() > start) {
+                    out.put(LIST_SEPARATOR);
+                }
+                out.put(lines.bytes, lines.valueStart[i], lines.valueEnd[i]);
+            }
+        }
+        out.putCrlf();
+    }
+
      * Writes the port of the URL that the client requested. Behind another proxy or a port mapping, it differs from the
      * port of our socket.
      *

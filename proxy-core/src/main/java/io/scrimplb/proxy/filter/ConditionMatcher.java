@@ -454,7 +454,7 @@ final class ConditionMatcher {
             boolean named = lenient
                     ? HeaderField.isSpellingOf(head.bytes, lines.nameStart[i], lines.nameEnd[i], lowerCase)
                     : Ascii.equals(head.bytes, lines.nameStart[i], lines.nameEnd[i], lowerCase);
-            if (named && fitsValue(head.value(i), values, substrings.get(name))) {
+            if (named && !lines.isSuperseded(i) && fitsValue(head.value(i), values, substrings.get(name))) {
                 return true;
             }
         }

@@ -171,11 +171,11 @@ public final class ForwardedClient {
     }
 
     /**
-     * Returns whether {@code X-Forwarded-Proto} says that the client used HTTPS. Call this only for a trusted peer. If
-     * the header lists several values, the first is the client's.
+     * Returns whether {@code X-Forwarded-Proto} says that the client used HTTPS. Call this only for a trusted peer. Only
+     * the {@linkplain HeaderLines#isSuperseded last line} counts. If it lists several values, the first is the client's.
      */
     public static boolean usedHttps(RequestHead head) {
-        for (int i = 0; i < head.lines.count; i++) {
+        for (int i = head.lines.count - 1; i >= 0; i--) {
             if (head.lines.kind[i] == HeaderField.X_FORWARDED_PROTO) {
                 return head.value(i).split(",", 2)[0].strip().equalsIgnoreCase("https");
             }

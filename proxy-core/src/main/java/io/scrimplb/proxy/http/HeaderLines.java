@@ -237,6 +237,35 @@ public final class HeaderLines {
         }
     }
 
+    /** Returns whether a line is a forwarding header to which each proxy adds an entry, such as {@code Forwarded}. */
+    public boolean isForwardingList(int line) {
+        int start = nameStart[line];
+        int end = nameEnd[line];
+        return HeaderField.isForwarding(kind[line])
+                && (Ascii.equals(bytes, start, end, "forwarded") || Ascii.contains(bytes, start, end, "forwarded-for"));
+    }
+
+    /**
+     * Returns whether a line is a forwarding header with a single value that a later line replaces. The last line is the
+     * one that the trusted proxy has written, whereas an earlier one may come from its client.
+     */
+    public boolean isSuperseded(int line) {
+        return HeaderField.isForwarding(kind[line]) && !isForwardingList(line) && isRepeatedLater(line);
+    }
+
+    public boolean isRepeatedLater(int line) {
+        for (int i = line + 1; i < count; i++) {
+            if (haveSameName(line, i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public boolean haveSameName(int line, int other) {
+        return Ascii.sameIgnoringCase(bytes, nameStart[line], nameEnd[line], nameStart[other], nameEnd[other]);
+    }
+
     /** Index after the CRLF of a line. */
     public int lineEnd(int line) {
         // Scan for the line feed, because whitespace may follow the value.

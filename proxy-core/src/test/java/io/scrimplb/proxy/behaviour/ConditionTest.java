@@ -158,6 +158,19 @@ class ConditionTest {
     }
 
     @Test
+    void aConditionSeesOnlyTheLineOfAForwardingHeaderThatTheApplicationGets() throws IOException {
+        proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address())
+                .filters(new ConditionalSpec(Condition.ALWAYS, List.of(condition("X-Forwarded-Ssl=on")), NOBODY))
+                .trusted("127.0.0.0/8")
+                .trusted("::1/128"));
+        String on = "X-Forwarded-Ssl: on";
+        String off = "X-Forwarded-Ssl: off";
+
+        assertThat(proxy.client().get("a.test", "/", on, off).status()).isEqualTo(403);
+        assertThat(proxy.client().get("a.test", "/", off, on).status()).isEqualTo(200);
+    }
+
+    @Test
     void aConditionSeesTheRequestBeforeOtherFiltersChangeIt() throws IOException {
         start(
                 new HeadersSpec(

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Which header lines reach an endpoint, and in which form. See package {@code strict} for what clients must not be able to forge.
@@ -162,6 +163,44 @@ class HeaderForwardingTest {
 
         assertThat(String.join(", ", head.all("X-Forwarded-For")))
                 .isEqualTo("198.51.100.7, 203.0.113.1, 203.0.113.2, 127.0.0.1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "X-Forwarded-Proto",
+                "X-Forwarded-Host",
+                "X-Forwarded-Port",
+                "X-Forwarded-Scheme",
+                "X-Forwarded-Ssl",
+                "CF-Connecting-IP"
+            })
+    void aForwardingHeaderWithOneValueKeepsItsLastLine(String name) throws Exception {
+        MessageHead head = forwardedFromTrusted(
+                name + ": forged", name.toUpperCase(Locale.ROOT) + ": forged too", "X-Between: 1", name + ": last");
+
+        assertThat(head.all(name)).containsExactly("last");
+        assertThat(head.all("X-Between")).containsExactly("1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Forwarded", "X-Original-Forwarded-For", "Forwarded-For"})
+    void aForwardingHeaderThatIsAListArrivesAsOneLine(String name) throws Exception {
+        MessageHead head = forwardedFromTrusted(name + ": a, b", "X-Between: 1", name + ":", name + ": c", name + ":");
+
+        assertThat(head.all(name)).containsExactly("a, b, c");
+        assertThat(head.all("X-Between")).containsExactly("1");
+    }
+
+    @Test
+    void thePortFollowsFromTheLastLines() throws Exception {
+        MessageHead head = forwardedFromTrusted(
+                "X-Forwarded-Proto: http",
+                "X-Forwarded-Host: forged.test:81",
+                "X-Forwarded-Proto: https",
+                "X-Forwarded-Host: shop.test");
+
+        assertThat(head.all("X-Forwarded-Port")).containsExactly("443");
     }
 
     @Test

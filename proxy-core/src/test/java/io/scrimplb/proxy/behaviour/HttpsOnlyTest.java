@@ -194,6 +194,13 @@ final class HttpsOnlyTest {
         for (String other : List.of("X-Forwarded-Proto: http", "X-Forwarded-Proto: http, https", "X-Other: https")) {
             assertThat(client.get("app.example", "/", other).status()).isEqualTo(301);
         }
+        assertThat(client.get("app.example", "/", "X-Forwarded-Proto: https", "X-Forwarded-Proto: http")
+                        .status())
+                .as("the first line may be forged")
+                .isEqualTo(301);
+        assertThat(client.get("app.example", "/", "X-Forwarded-Proto: http", "X-Forwarded-Proto: https")
+                        .status())
+                .isEqualTo(200);
     }
 
     @Test

@@ -113,7 +113,7 @@ final class ExpectedLines {
     private static void givenOr(
             Map<String, List<String>> anew, Message read, boolean trusted, String name, String own) {
         List<String> given = read.all(name).stream().map(FieldLine::value).toList();
-        anew.put(name, trusted && !given.isEmpty() ? given : List.of(own));
+        anew.put(name, List.of(trusted && !given.isEmpty() ? given.get(given.size() - 1) : own));
     }
 
     private static String authority(Message read) {
@@ -122,7 +122,7 @@ final class ExpectedLines {
                 : read.first("host").orElse(H1UnderTest.LOCAL_AUTHORITY);
     }
 
-    /** The lines of a request to forward unchanged, in order. */
+    /** The lines of a request to forward, in order. A forwarding header gets one line, in the place of its last. */
     static List<FieldLine> passing(Message read, boolean trusted) {
         Set<String> named = namedInConnection(read);
         return read.fields().stream()
@@ -137,9 +137,30 @@ final class ExpectedLines {
                             && !Set.of(FORWARDED + "proto", FORWARDED + "host", FORWARDED + "port")
                                     .contains(name)
                             && (trusted || !forwarding)
+                            && (!forwarding || isLastOfItsName(read, line))
                             && (read.framing() == Framing.CHUNKED || !name.equals("trailer"));
                 })
+                .map(line -> isForwardingList(line.lowerName()) ? joined(read, line) : line)
                 .toList();
+    }
+
+    private static boolean isLastOfItsName(Message read, FieldLine line) {
+        List<FieldLine> all = read.all(line.lowerName());
+        return all.get(all.size() - 1) == line;
+    }
+
+    private static boolean isForwardingList(String name) {
+        return name.equals("forwarded")
+                || (name.contains("forwarded-for") && (isForwarded(name) || CLIENT_ADDRESSES.contains(name)));
+    }
+
+    private static FieldLine joined(Message read, FieldLine last) {
+        return new FieldLine(
+                last.name(),
+                read.all(last.lowerName()).stream()
+                        .map(FieldLine::value)
+                        .filter(value -> !value.isEmpty())
+                        .collect(Collectors.joining(", ")));
     }
 
     /** The lines of a response to forward unchanged, in order. */
