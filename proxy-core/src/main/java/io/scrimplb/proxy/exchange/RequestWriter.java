@@ -211,6 +211,11 @@ public final class RequestWriter {
             out.put(CONTENT_LENGTH);
             out.putNumber(head.lines.contentLength);
             out.putCrlf();
+        } else if (head.http2 && head.hasMethodWithBody()) {
+            // The client could leave the length out, but an HTTP/1.1 server may insist on it (RFC 9110, 8.6).
+            out.put(CONTENT_LENGTH);
+            out.putNumber(0);
+            out.putCrlf();
         }
         if (head.expectsContinue && head.hasBody()) {
             out.put(EXPECT);
@@ -256,11 +261,6 @@ public final class RequestWriter {
         }
     }
 
-    private static void writeProto(ClientPeer peer, HeadBuffer out) {
-        out.put(peer.secure() ? X_FORWARDED_PROTO_HTTPS : X_FORWARDED_PROTO);
-    }
-
-    /**
     /** Writes one line with the entries of all lines of a list, such as {@code Forwarded}, up to its last line. */
     private static void joinList(HeaderLines lines, int last, HeadBuffer out) {
         out.put(lines.bytes, lines.nameStart[last], lines.valueStart[last]);
@@ -276,6 +276,11 @@ public final class RequestWriter {
         out.putCrlf();
     }
 
+    private static void writeProto(ClientPeer peer, HeadBuffer out) {
+        out.put(peer.secure() ? X_FORWARDED_PROTO_HTTPS : X_FORWARDED_PROTO);
+    }
+
+    /**
      * Writes the port of the URL that the client requested. Behind another proxy or a port mapping, it differs from the
      * port of our socket.
      *

@@ -63,21 +63,40 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
             refuse(refusal);
             return;
         }
-        RequestHead head = parse(requests.form().array(), requests.form().length());
-        if (head == null) {
+        byte[] key = requests.webSocketKey();
+        long length = requests.contentLength();
+        if (!endsStream && !grpc && key == null && length == HeaderLines.NO_LENGTH) {
+            holdHead(requests, fields);
+            connection.streams().touch(this);
             return;
         }
+        RequestHead head = parse(requests.form().array(), requests.form().length());
+        if (head != null) {
+            webSocketKey = key;
+            input.expect(length);
+            begin(head);
+        }
+    }
+
+    /** Starts the exchange if its head is still held. */
+    private void beginHeld() {
+        RequestHead head = closed ? null : takeHeldHead();
+        if (head != null) {
+            begin(head);
+        }
+    }
+
+    private void begin(RequestHead head) {
         connection.timing().identify(head);
-        webSocketKey = requests.webSocketKey();
         // Treat a WebSocket request (extended CONNECT) as having no body. Its DATA frames carry WebSocket traffic.
-        head.endsStream = endsStream || webSocketKey != null;
-        input.expect(requests.contentLength());
+        head.endsStream = input.hasEnded() || webSocketKey != null;
         exchange = resources.exchangePool().take();
         exchange.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
     }
 
     /** Handles the trailers, which end the request. */
     void onTrailers(FieldSection fields) throws Http2Exception {
+        beginHeld();
         if (unwanted.begun()) {
             return;
         }
@@ -95,6 +114,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     @Override
     public int data(ByteBuf data, int padding, boolean endsStream) throws Http2Exception {
         int size = data.readableBytes();
+        if (size > 0) {
+            beginHeld();
+        }
         if (unwanted.begun()) {
             unwanted.add(size, now());
             endUnwanted();
@@ -108,6 +130,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         String fault = input.received(size, padding, endsStream);
         if (fault != null) {
             throw malformed(fault);
+        }
+        if (endsStream) {
+            beginHeld();
         }
         UpgradedStream through = upgrade;
         if (through != null) {
@@ -153,6 +178,10 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     @Override
     public void flushOther() {
+        // All frames that have arrived so far have been read.
+        if (isHeldHeadDue()) {
+            beginHeld();
+        }
         Exchange current = exchange;
         if (current != null) {
             current.flushEndpoint();
@@ -285,7 +314,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
             return;
         }
         closed = true;
-        resources.loop().memory().charge(-Footprint.STREAM);
+        resources.loop().memory().charge(-Footprint.STREAM - heldHeadBytes());
         connection.keepProgress(forwardedBytes(), output.queuedBytes() + input.size());
         output.close();
         input.close();
@@ -345,6 +374,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     /** Returns the heap used by this stream, including its exchange. */
     long heapBytes() {
         return Footprint.STREAM
+                + heldHeadBytes()
                 + input.trailers().length
                 + responseTrailerBytes
                 + atEndpoint(Exchange::heapBytes, UpgradedStream::heapBytes);
@@ -394,9 +424,11 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
             current.sweep(nowNanos);
         } else if (through != null) {
             through.sweep(nowNanos);
+        } else if (isHeldHeadDue()) {
+            beginHeld();
         } else if (unwanted.begun()) {
             endUnwanted();
-        } else if (stalls(nowNanos)) {
+        } else if (heldHeadBytes() == 0 && stalls(nowNanos)) {
             reset(Http2Error.CANCEL);
         }
     }

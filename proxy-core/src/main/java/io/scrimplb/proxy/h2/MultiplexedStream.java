@@ -20,6 +20,8 @@ import io.scrimplb.proxy.transport.loop.MinimumRate;
 import io.scrimplb.proxy.transport.loop.StallTimer;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,12 @@ public abstract class MultiplexedStream implements ClientStream {
         void beginShutdown();
     }
 
+    /**
+     * How long a request that normally has no body waits for the end of its stream. After that, it is forwarded with a
+     * body of unknown length. The time allows for a lost packet.
+     */
+    private static final long END_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     protected final H2Resources resources;
     protected final BodyDiscarder unwanted = new BodyDiscarder();
     protected final long begunNanos;
@@ -66,6 +74,11 @@ public abstract class MultiplexedStream implements ClientStream {
      * first use.
      */
     private @Nullable MinimumRate rate;
+
+    /** The request head in HTTP/1.1 form, while it is {@linkplain #holdHead held}. */
+    private byte @Nullable [] heldHead;
+
+    private boolean likelyBodiless;
 
     protected MultiplexedStream(Connection connection, H2Resources resources, boolean http3) {
         this.connection = connection;
@@ -96,6 +109,39 @@ public abstract class MultiplexedStream implements ClientStream {
     @Override
     public long startDelayNanos() {
         return startNanos - now();
+    }
+
+    /**
+     * Holds a translated head until it is known whether a body follows. A request without a body may end its stream
+     * after its head, and some servers refuse it if it arrives with an empty chunked body.
+     */
+    protected final void holdHead(RequestTranslator requests, FieldSection fields) {
+        likelyBodiless = requests.isLikelyBodiless(fields);
+        heldHead = Arrays.copyOf(requests.form().array(), requests.form().length());
+        resources.loop().memory().charge(heldHead.length);
+    }
+
+    /**
+     * Returns whether to forward the held head although neither data nor the end of the stream has arrived. Other
+     * requests than those that normally have no body do not wait, because the server may have to speak first.
+     */
+    protected final boolean isHeldHeadDue() {
+        return heldHead != null && (!likelyBodiless || now() - begunNanos > END_WAIT_NANOS);
+    }
+
+    /** Removes and {@linkplain #parse parses} the held head. Returns null if there is none, or if it is invalid. */
+    protected final @Nullable RequestHead takeHeldHead() {
+        byte[] form = heldHead;
+        if (form == null) {
+            return null;
+        }
+        heldHead = null;
+        resources.loop().memory().charge(-form.length);
+        return parse(form, form.length);
+    }
+
+    protected final int heldHeadBytes() {
+        return heldHead == null ? 0 : heldHead.length;
     }
 
     /**

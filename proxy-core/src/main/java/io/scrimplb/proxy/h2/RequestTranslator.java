@@ -33,6 +33,7 @@ public final class RequestTranslator {
     private final Http1HeadWriter form = new Http1HeadWriter();
     private byte @Nullable [] webSocketKey;
     private boolean cookies;
+    private boolean expectation;
     private int host;
     private long contentLength;
     private @Nullable LocalReply refusal;
@@ -49,6 +50,7 @@ public final class RequestTranslator {
         Arrays.fill(pseudo, ABSENT);
         webSocketKey = null;
         cookies = false;
+        expectation = false;
         host = ABSENT;
         contentLength = HeaderLines.NO_LENGTH;
         refusal = null;
@@ -83,6 +85,17 @@ public final class RequestTranslator {
     /** The announced size of the body, or {@link HeaderLines#NO_LENGTH}. */
     public long contentLength() {
         return contentLength;
+    }
+
+    /** Returns whether the method of the translated request normally has no body, and no header announces one. */
+    boolean isLikelyBodiless(FieldSection in) {
+        int method = pseudo[PseudoHeader.METHOD];
+        return contentLength == HeaderLines.NO_LENGTH
+                && !expectation
+                && (valueIs(in, method, "GET")
+                        || valueIs(in, method, "HEAD")
+                        || valueIs(in, method, "DELETE")
+                        || valueIs(in, method, "OPTIONS"));
     }
 
     private @Nullable String fields(FieldSection in) {
@@ -146,7 +159,10 @@ public final class RequestTranslator {
                     host = host == ABSENT ? field : SEVERAL;
                 }
             }
-            case 6 -> cookies |= HeaderField.is(b, from, "cookie");
+            case 6 -> {
+                cookies |= HeaderField.is(b, from, "cookie");
+                expectation |= HeaderField.is(b, from, "expect");
+            }
             case 14 -> {
                 return HeaderField.is(b, from, "content-length") ? parseLength(b, to, in.valueEnd[field]) : null;
             }

@@ -16,7 +16,6 @@ import io.netty.handler.codec.http3.Http3HeadersFrame;
 import io.netty.handler.codec.http3.Http3HeadersValidationException;
 import io.netty.handler.codec.quic.QuicException;
 import io.netty.handler.codec.quic.QuicStreamChannel;
-import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
@@ -25,7 +24,6 @@ import io.scrimplb.proxy.h2.Grpc;
 import io.scrimplb.proxy.h2.MultiplexedStream;
 import io.scrimplb.proxy.h2.RequestTranslator;
 import io.scrimplb.proxy.http.HeaderEdits;
-import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.RequestHead;
@@ -34,7 +32,6 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
 import java.io.IOException;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP/3 stream of a client. */
@@ -45,11 +42,7 @@ final class H3ClientStream extends MultiplexedStream {
     private final H3StreamInput input;
     private final H3StreamOutput output;
 
-    /** The request head in HTTP/1.1 form, held until it is known whether a body follows. */
-    private byte @Nullable [] waitingHead;
-
     private boolean headReceived;
-    private boolean likelyBodiless;
 
     private boolean wantsTrailers;
     private boolean responded;
@@ -81,8 +74,6 @@ final class H3ClientStream extends MultiplexedStream {
         FieldSection section = resources.section();
         section.begin(limits.headerBytes(), limits.headerCount());
         frame.headers().forEach(field -> section.add(field.getKey(), field.getValue()));
-        likelyBodiless = AsciiString.contentEquals("GET", frame.headers().method())
-                || AsciiString.contentEquals("HEAD", frame.headers().method());
         return section;
     }
 
@@ -103,9 +94,7 @@ final class H3ClientStream extends MultiplexedStream {
             refuse(refusal);
         } else {
             grpc = Grpc.isCall(fields);
-            likelyBodiless &= requests.contentLength() == HeaderLines.NO_LENGTH;
-            waitingHead = Arrays.copyOf(requests.form().array(), requests.form().length());
-            resources.loop().memory().charge(waitingHead.length);
+            holdHead(requests, fields);
         }
     }
 
@@ -114,13 +103,7 @@ final class H3ClientStream extends MultiplexedStream {
      * HTTP/3 that frame does not say whether a body follows.
      */
     private void begin() {
-        byte[] form = waitingHead;
-        if (form == null || closed) {
-            return;
-        }
-        waitingHead = null;
-        resources.loop().memory().charge(-form.length);
-        RequestHead head = parse(form, form.length);
+        RequestHead head = closed ? null : takeHeldHead();
         if (head == null) {
             return;
         }
@@ -272,6 +255,8 @@ final class H3ClientStream extends MultiplexedStream {
         endIfCancelled();
         if (exchange != null) {
             exchange.sweep(nowNanos);
+        } else if (isHeldHeadDue()) {
+            begin();
         } else if (output.isSent()) {
             closeIfDone();
         } else if (output.hasEnded()
@@ -290,7 +275,7 @@ final class H3ClientStream extends MultiplexedStream {
     long heapBytes() {
         return Footprint.QUIC_STREAM
                 + input.heapBytes()
-                + (waitingHead == null ? 0 : waitingHead.length)
+                + heldHeadBytes()
                 + (exchange == null ? 0 : exchange.heapBytes());
     }
 
@@ -340,7 +325,9 @@ final class H3ClientStream extends MultiplexedStream {
                     return;
                 }
                 if (frame instanceof Http3DataFrame data) {
-                    begin();
+                    if (data.content().isReadable()) {
+                        begin();
+                    }
                     unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
                     input.forwardData(data.content());
                 } else if (frame instanceof Http3HeadersFrame fields && !headReceived) {
@@ -362,9 +349,8 @@ final class H3ClientStream extends MultiplexedStream {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            // Start now if a body is probably still coming. Otherwise, wait for the end of the input, which confirms
-            // whether there is a body.
-            if (!likelyBodiless && !stream.isInputShutdown()) {
+            // If the input has ended, the event that follows starts the exchange.
+            if (isHeldHeadDue() && !stream.isInputShutdown()) {
                 begin();
             }
             input.flushSoon();

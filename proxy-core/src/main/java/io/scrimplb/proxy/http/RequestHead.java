@@ -451,15 +451,17 @@ public final class RequestHead {
      * 9110, 9.3.1).
      */
     public boolean hasUnusualBody() {
-        if (lines.contentLength <= 0 && !unknownLength()) {
-            return false;
-        }
+        return (lines.contentLength > 0 || unknownLength()) && !hasMethodWithBody();
+    }
+
+    /** Returns whether the method, such as POST, normally has a body. */
+    public boolean hasMethodWithBody() {
         for (String method : METHODS_WITH_BODY) {
             if (methodIs(method)) {
-                return false;
+                return true;
             }
         }
-        return true;
+        return false;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.H2Client;
@@ -12,9 +13,13 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.io.ByteArrayInputStream;
+import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** HTTP/2 clients with prior knowledge and an HTTP/1.1 endpoint. */
 class Http2Test {
@@ -79,6 +84,109 @@ class Http2Test {
         assertThat(second.text()).isEqualTo("data");
         assertThat(second.head().value("Content-Length")).isEqualTo("4");
         assertThat(second.head().has("Transfer-Encoding")).isFalse();
+    }
+
+    private static H2Frame openHead(int stream, String method) {
+        return H2Frame.headers(stream, false, Hpack.block(H2Client.request(method, "a.test", "/")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"GET", "HEAD", "DELETE", "OPTIONS"})
+    void aRequestThatEndsLaterWithEmptyFramesHasNoBody(String method) throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.answering("HTTP/1.1 204 No Content\r\n\r\n"));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = client();
+
+        int stream = client.begin(method, "a.test", "/");
+        client.stillServes().send(H2Frame.data(stream, false)).stillServes();
+        proxy.passTime(Duration.ofMillis(900));
+        client.send(H2Frame.data(stream, true));
+
+        assertThat(client.response(stream).status()).isEqualTo(204);
+        assertThat(endpoint.next().head().raw()).doesNotContain("Transfer-Encoding", "Content-Length");
+    }
+
+    /** lighttpd refuses a POST that has neither a length nor chunks. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEmptyPostWhoseEndHasArrivedGetsALengthOfZero(boolean byData) throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = client();
+
+        int stream = client.newStream();
+        if (byData) {
+            client.send(openHead(stream, "POST"), H2Frame.data(stream, true));
+        } else {
+            client.send(H2Frame.headers(stream, true, Hpack.block(H2Client.request("POST", "a.test", "/"))));
+        }
+
+        assertThat(client.response(stream).status()).isEqualTo(200);
+        assertThat(endpoint.next().head().raw()).contains("Content-Length: 0").doesNotContain("Transfer-Encoding");
+    }
+
+    @Test
+    void aGetKeepsABodyOfUnknownLength() throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = client();
+
+        int stream = client.begin("GET", "a.test", "/");
+        client.stillServes().send(H2Frame.data(stream, false), H2Frame.data(stream, true, "query"));
+
+        assertThat(client.response(stream).status()).isEqualTo(200);
+        assertThat(endpoint.next().text()).isEqualTo("query");
+    }
+
+    @Test
+    void aGetThatStaysOpenIsForwardedAfterASecondAndKeepsItsLateBody() throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = client();
+
+        int stream = client.begin("GET", "a.test", "/");
+        client.stillServes();
+        proxy.passTime(Duration.ofMillis(1100));
+        await().until(() -> endpoint.bytesReceived() > 0);
+        client.send(H2Frame.data(stream, true, "late"));
+
+        assertThat(client.response(stream).status()).isEqualTo(200);
+        assertThat(endpoint.next().text()).isEqualTo("late");
+    }
+
+    /** The proxy's clock stands still, so a request that waited would never arrive. */
+    @ParameterizedTest
+    @CsvSource({
+        "POST, content-type: application/grpc",
+        "POST, accept: */*",
+        "PURGE, accept: */*",
+        "DELETE, expect: 100-continue"
+    })
+    void anOpenStreamThatAnnouncesABodyDoesNotWait(String method, String header) throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+
+        client().begin(method, "a.test", "/", header);
+
+        await().until(() -> endpoint.bytesReceived() > 0);
+    }
+
+    @Test
+    void aRequestThatIsCancelledBeforeItsEndIsNeverForwarded() throws Exception {
+        RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = client();
+
+        int post = client.newStream();
+        client.send(openHead(post, "POST"), H2Frame.reset(post, H2Frame.CANCEL));
+        int delete = client.begin("DELETE", "a.test", "/");
+        client.stillServes().send(H2Frame.reset(delete, H2Frame.CANCEL)).stillServes();
+        proxy.passTime(Duration.ofSeconds(2));
+
+        assertThat(client.fetch("a.test", "/last").status()).isEqualTo(200);
+        assertThat(endpoint.raw(endpoint.next().connection())).startsWith("GET /last");
+        assertThat(proxy.server().traffic().endpoints().iterator().next().begun())
+                .isEqualTo(1);
     }
 
     @Test

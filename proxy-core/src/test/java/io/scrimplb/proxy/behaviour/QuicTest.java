@@ -289,6 +289,32 @@ final class QuicTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"GET, true", "DELETE, false", "DELETE, true", "OPTIONS, false"})
+    void aRequestWhoseEndComesLaterHasNoBody(String method, boolean emptyFrame) throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+
+        QuicPeer.Call call = client.open(method, HOST, "/");
+        if (emptyFrame) {
+            call.send(new byte[0]);
+        }
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+
+        assertThat(call.end().text()).isEqualTo("127.0.0.1 NONE");
+    }
+
+    @Test
+    void aGetThatStaysOpenIsForwardedAndKeepsItsLateBody() throws Exception {
+        proxy.start(spec().clientHeader(Duration.ofSeconds(10)));
+        QuicPeer.Call call = client().open("GET", HOST, "/digest");
+
+        proxy.advanceUntilForwarded();
+        call.send(BodyBytes.of(2, 10));
+
+        assertThat(call.end().text()).isEqualTo(BodyBytes.digest(2, 10));
+    }
+
+    @ParameterizedTest
     @CsvSource({"1, false", "96, true"})
     void anUploadInTinyFramesCompletes(int frameBytes, boolean declaresLength) throws Exception {
         proxy.start(spec());
@@ -698,7 +724,7 @@ final class QuicTest {
         // Only now, because a slow machine would miss these limits with the handshake.
         proxy.swap(spec().clientIdle(Duration.ofHours(1)).clientHeader(Duration.ofMillis(500)));
         proxy.runClock();
-        assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
+        assertThatThrownBy(client.openWithIncompleteHead()::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
         client.awaitClosedByProxy();

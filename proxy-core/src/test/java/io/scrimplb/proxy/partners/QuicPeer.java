@@ -126,6 +126,16 @@ public final class QuicPeer implements AutoCloseable {
         return call;
     }
 
+    /** Sends only the first byte of a HEADERS frame of ten bytes. */
+    public Call openWithIncompleteHead() throws Exception {
+        Call call = new Call();
+        call.stream = connection()
+                .createStream(QuicStreamType.BIDIRECTIONAL, call)
+                .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        call.written = call.stream.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {1, 10, 0}));
+        return call;
+    }
+
     /** Sends a whole request. */
     public Call get(String authority, String path, String... fields) throws Exception {
         return open("GET", authority, path, fields).end();
