@@ -51,6 +51,23 @@ function acceptWebSocket({ rawHeaders, headers }, socket) {
     + `Sec-WebSocket-Protocol: chat\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`);
 }
 
+const KEYS = { ed25519: 'ed25519', p521: 'ec -pkeyopt ec_paramgen_curve:P-521', p256: 'ec -pkeyopt ec_paramgen_curve:P-256' };
+
+/** Writes a key and its certificate to NAME.pem, and returns them as TLS options. */
+function certify(name, key, ...options) {
+  const command = `req -x509 -newkey ${key} -nodes -subj /CN=${name} -keyout ${name}.pem -out ${name}.pem`;
+  execFileSync('openssl', [...command.split(' '), ...options]);
+  return identity(name);
+}
+
+const identity = name => ({ key: readFileSync(`${name}.pem`), cert: readFileSync(`${name}.pem`) });
+
+/** Tells whether a request's HEADERS frame has ended its stream. It does not wait for a body. */
+function answerHttp2(stream) {
+  stream.on('error', () => {}).respond({ ':status': 200, 'x-framing': stream.endAfterHeaders ? 'none' : 'open' });
+  stream.resume().end();
+}
+
 async function application() {
   const zeros = Buffer.alloc(VIDEO_BYTES);
   // A GIF of one pixel, followed by padding.
@@ -59,6 +76,7 @@ async function application() {
   const answer = async (request, response) => {
     const [, kind, amount] = request.url.split(/[/?]/);
     const arrived = Date.now();
+    response.setHeader('X-Framing', request.headers['transfer-encoding'] ?? request.headers['content-length'] ?? 'none');
     if (kind === 'gallery') return response.setHeader('Content-Type', 'text/html').end(GALLERY);
     if (kind === 'chat') return response.setHeader('Content-Type', 'text/html').end(SOCKET);
     if (kind === 'upload') return response.end(await text(request));
@@ -74,9 +92,15 @@ async function application() {
     const server = http.createServer({ keepAliveTimeout: 0 }, answer).on('checkContinue', answer).on('upgrade', acceptWebSocket);
     await once(server.listen(port, host), 'listening');
   }
-  execFileSync('openssl', 'req -x509 -newkey rsa:2048 -nodes -subj /CN=device -keyout device.pem -out device.pem'.split(' '));
-  const pem = readFileSync('device.pem');
-  const device = { key: pem, cert: pem, ciphers: 'ECDHE-RSA-AES128-SHA', maxVersion: 'TLSv1.2' };
+  await once(http2.createServer().on('stream', answerHttp2).listen(3002, '127.0.0.1'), 'listening');
+  await once(https.createServer(certify('ed25519', KEYS.ed25519), answer).listen(3444, '127.0.0.1'), 'listening');
+  await once(https.createServer(certify('p521', KEYS.p521), answer).listen(3445, '127.0.0.1'), 'listening');
+  certify('authority', KEYS.p256);
+  execFileSync('openssl', 'x509 -in authority.pem -out staff.pem'.split(' '));
+  for (const [name, key] of Object.entries(KEYS)) {
+    certify(`client-${name}`, key, '-CA', 'authority.pem', '-addext', 'basicConstraints=CA:FALSE');
+  }
+  const device = { ...certify('device', 'rsa:2048'), ciphers: 'ECDHE-RSA-AES128-SHA', maxVersion: 'TLSv1.2' };
   await once(https.createServer(device, answer).listen(3443, '127.0.0.1'), 'listening');
   console.log('listening');
 }
@@ -99,6 +123,22 @@ async function connect() {
     assert.equal((await once(stream, 'response'))[0][':status'], 200);
     return stream;
   };
+}
+
+async function openSession(options = {}) {
+  const session = http2.connect(`https://${address}:${httpsPort}`, { servername: site, rejectUnauthorized: false, ...options });
+  await once(session, 'remoteSettings');
+  return session;
+}
+
+/** Sends a HEADERS frame that leaves its stream open. */
+const openStream = (session, method, path, headers = {}) =>
+  session.request({ ':method': method, ':path': path, ':authority': site, ...headers }, { endStream: false });
+
+async function framingOf(stream) {
+  const [headers] = await once(stream, 'response', { signal: AbortSignal.timeout(1000 * FEW_SECONDS) });
+  assert.equal(headers[':status'], 200);
+  return headers['x-framing'];
 }
 
 async function read(response, expectedBytes, bytesPerSecond) {
@@ -249,6 +289,57 @@ const visits = {
   async port() {
     const { headers } = await json(await get('/echo', { 'x-forwarded-proto': 'https' }));
     assert.deepEqual([headers['x-forwarded-proto'], headers['x-forwarded-port'] ?? '443'], ['https', '443']);
+  },
+  async twoLines() {
+    const sent = {
+      'x-forwarded-for': ['192.0.2.1', '192.0.2.2'],
+      'x-forwarded-proto': ['http', 'https'],
+      'x-forwarded-host': ['forged.test', 'shop.test'],
+    };
+    const { headers } = await json(await get('/echo', sent));
+    assert.match(headers['x-forwarded-for'], /^192.0.2.1, 192.0.2.2, /);
+    assert.deepEqual([headers['x-forwarded-proto'], headers['x-forwarded-host']], ['https', 'shop.test']);
+  },
+  async emptyData() {
+    const session = await openSession();
+    // Caddy leaves the stream to an HTTP/2 server open, which does no harm.
+    const accepted = site === 'h2c.test' && httpsPort === '9443' ? ['none', 'open'] : ['none'];
+    for (const method of ['GET', 'HEAD', 'DELETE', 'OPTIONS']) {
+      for (const pause of [0, 30]) {
+        const stream = openStream(session, method, '/echo');
+        const framing = framingOf(stream);
+        if (pause) await delay(pause);
+        stream.end();
+        assert.ok(accepted.includes(await framing), `${method} after ${pause} ms is ${await framing}`);
+      }
+    }
+  },
+  async emptyDataToPhp() {
+    assert.equal(await json(openStream(await openSession(), 'GET', '/length.php').end()), '');
+  },
+  async emptyPost() {
+    assert.equal(await framingOf(openStream(await openSession(), 'POST', '/echo').end()), '0');
+  },
+  async getWithBody() {
+    const session = await openSession();
+    for (const pause of [30, 2000]) {
+      const stream = openStream(session, 'GET', '/upload');
+      await delay(pause);
+      assert.equal(await text(stream.end('query')), 'query');
+    }
+  },
+  async openStreams() {
+    const session = await openSession();
+    assert.equal(await framingOf(openStream(session, 'POST', '/call', { 'content-type': 'application/grpc' })), 'open');
+    assert.equal(await framingOf(openStream(session, 'GET', '/events')), 'open');
+  },
+  async clientKeys() {
+    for (const name of Object.keys(KEYS)) {
+      for (const maxVersion of ['TLSv1.3', 'TLSv1.2']) {
+        console.log(name, maxVersion);
+        await framingOf(openStream(await openSession({ ...identity(`client-${name}`), maxVersion }), 'GET', '/echo').end());
+      }
+    }
   },
   request: () => get('/echo'),
   lateAnswer: () => get('/wait/90000'),

@@ -12,7 +12,6 @@ import io.scrimplb.proxy.exchange.RequestWriter;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.RequestHead;
-import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -67,8 +66,6 @@ public final class HealthRequest {
 
     /** Starts the check. Must be called once, on the event loop. */
     public void begin(EventLoops loops) {
-        ConnectionSpec connection = target.upstream().connection();
-        Duration timeout = target.check().timeout();
         Endpoint endpoint = target.endpoint();
         if (loops.dialer().lacksTunnel(endpoint.address())) {
             report(CheckResult.UNKNOWN);
@@ -78,19 +75,32 @@ public final class HealthRequest {
             ask(responder, loops.api());
             return;
         }
-        ChannelHandler handler = new ConnectedHandler();
-        if (connection.protocol() == EndpointProtocol.HTTPS) {
-            EndpointTls tls = target.upstream().tls();
-            if (tls == null) {
-                // TLS could not be set up for this upstream, so treat the check as inconclusive. The status output
-                // already shows the TLS problem.
-                report(CheckResult.UNKNOWN);
-                return;
-            }
-            handler = tls.handlers(loop, endpoint.address(), timeout, handler, this::connectFailed);
+        EndpointTls tls = target.upstream().tls();
+        if (tls == null && target.upstream().connection().protocol() == EndpointProtocol.HTTPS) {
+            // TLS could not be set up for this upstream, so treat the check as inconclusive. The status output
+            // already shows the TLS problem.
+            report(CheckResult.UNKNOWN);
+            return;
         }
-        deadline = Deadline.start(loop, timeout, this::timeOut);
-        if (connection.proxyProtocol() != ProxyProtocol.NONE) {
+        deadline = Deadline.start(loop, target.check().timeout(), this::timeOut);
+        connect(loops, tls);
+    }
+
+    private void connect(EventLoops loops, @Nullable EndpointTls tls) {
+        Duration timeout = target.check().timeout();
+        Endpoint endpoint = target.endpoint();
+        ChannelHandler handler = new ConnectedHandler();
+        if (tls != null) {
+            handler = tls.handlers(loop, endpoint.address(), timeout, handler, cause -> {
+                EndpointTls retry = reported ? null : tls.retryAfter(cause);
+                if (retry == null) {
+                    connectFailed(cause);
+                } else {
+                    connect(loops, retry);
+                }
+            });
+        }
+        if (target.upstream().connection().proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
         ChannelFuture connecting = loops.dialer()
@@ -276,7 +286,10 @@ public final class HealthRequest {
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
             ctx.fireChannelInactive();
-            end();
+            // After a failed handshake, the check may have gone on with another connection.
+            if (ctx.channel() == channel) {
+                end();
+            }
         }
 
         @Override

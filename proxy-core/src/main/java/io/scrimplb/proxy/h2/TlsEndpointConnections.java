@@ -69,7 +69,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             await(tls, endpoint, timeout, waiting);
         } else {
             EndpointTls offered = http1 ? tls.http1() : tls;
-            connect(new AlpnHandler(offered, endpoint, timeout, header != null, waiting), header);
+            connect(new AlpnHandler(offered, endpoint, timeout, header, List.of(waiting)));
         }
         return waiting;
     }
@@ -94,21 +94,17 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         if (begun != null && begun.join(waiting, pool.expectedStreams(endpoint.state()))) {
             return;
         }
-        AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, false, waiting);
+        AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, null, List.of(waiting));
         if (!endpoint.state().http1Only()) {
             // Register the new connection so that later requests can wait for it. This may overwrite an earlier
             // connection's entry, which is harmless because that connection cannot take any more requests.
             undecided.put(endpoint.state(), created);
         }
-        connect(created, null);
+        connect(created);
     }
 
-    /**
-     * Opens a connection to the endpoint and starts the TLS handshake.
-     *
-     * @param header the PROXY header to send in clear text before the handshake, or null
-     */
-    private void connect(AlpnHandler created, byte @Nullable [] header) {
+    /** Opens a connection to the endpoint and starts the TLS handshake. */
+    private void connect(AlpnHandler created) {
         Loop loop = h2.loop();
         ChannelHandler handlers = created.tls.handlers(
                 loop, created.endpoint.address(), created.timeout, created, created::connectFailed);
@@ -118,7 +114,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
                         new Dial(
                                 created.endpoint.address(),
                                 created.timeout,
-                                header,
+                                created.header,
                                 created.endpoint.state().local()),
                         handlers,
                         created::connectFailed);
@@ -129,22 +125,28 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         private final EndpointTls tls;
         private final Endpoint endpoint;
         private final Duration timeout;
-        private final boolean single;
-        private final List<WaitingExchange> waiting = new ArrayList<>();
+        private final byte @Nullable [] header;
+        private final List<WaitingExchange> waiting;
         private boolean decided;
 
         /**
          * Creates the handler for a new connection.
          *
-         * @param single whether the connection serves only one exchange, as the PROXY protocol requires
-         * @param first the exchange that needs the connection
+         * @param header the PROXY header to send in clear text before the handshake, or null. With a header, the
+         *     connection serves only one exchange
+         * @param waiting the exchanges that need the connection
          */
-        AlpnHandler(EndpointTls tls, Endpoint endpoint, Duration timeout, boolean single, WaitingExchange first) {
+        AlpnHandler(
+                EndpointTls tls,
+                Endpoint endpoint,
+                Duration timeout,
+                byte @Nullable [] header,
+                List<WaitingExchange> waiting) {
             this.tls = tls;
             this.endpoint = endpoint;
             this.timeout = timeout;
-            this.single = single;
-            waiting.add(first);
+            this.header = header;
+            this.waiting = new ArrayList<>(waiting);
         }
 
         /**
@@ -164,7 +166,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             decide();
             SslHandler ssl = ctx.pipeline().get(SslHandler.class);
             boolean http2 = ssl != null && ApplicationProtocolNames.HTTP_2.equals(ssl.applicationProtocol());
-            if (tls.http1() != tls) {
+            boolean single = header != null;
+            if (tls.offersHttp2()) {
                 // HTTP/2 was offered, so the ALPN result shows whether the endpoint supports it.
                 endpoint.state().setHttp1Only(!http2);
             }
@@ -193,15 +196,24 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             }
             if (!http2) {
                 // With HTTP/1.1, each remaining exchange needs its own connection.
-                waiting.forEach(other -> connect(new AlpnHandler(tls, endpoint, timeout, false, other), null));
+                waiting.forEach(other -> connect(new AlpnHandler(tls, endpoint, timeout, null, List.of(other))));
             }
         }
 
-        /** Fails the waiting exchanges after the connection or its handshake failed. */
+        /** Fails the waiting exchanges after the connection or its handshake failed, unless a retry may succeed. */
         void connectFailed(Throwable cause) {
-            if (!decided) {
+            if (decided) {
+                return;
+            }
+            EndpointTls retry = tls.retryAfter(cause);
+            if (retry == null) {
                 decide();
                 waiting.forEach(exchange -> exchange.fail(cause));
+            } else {
+                AlpnHandler next = new AlpnHandler(retry, endpoint, timeout, header, waiting);
+                undecided.replace(endpoint.state(), this, next);
+                decide();
+                connect(next);
             }
         }
 

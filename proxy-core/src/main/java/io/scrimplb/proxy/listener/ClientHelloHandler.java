@@ -15,6 +15,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tcp.TcpSession;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
+import io.scrimplb.proxy.tls.CertificateRequest;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.tls.ClientHello;
 import io.scrimplb.proxy.tls.ClientHelloReader;
@@ -191,15 +192,17 @@ final class ClientHelloHandler extends SweepableHandler {
         }
         RouteTable routes = snapshot.routes(listener);
         boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
+        CertificateRequest request = asks ? CertificateRequest.to(hello) : CertificateRequest.NONE;
         String host = Objects.requireNonNullElse(hello.serverName(), "");
         OnDemandCertificates onDemand = certificate.onDemand(host);
         SslHandler engine;
         try {
             engine = onDemand == null
-                    ? certificate.newHandler(ctx.alloc(), asks)
-                    : onDemand.newHandler(host, ctx.alloc(), asks);
+                    ? certificate.newHandler(ctx.alloc(), request)
+                    : onDemand.newHandler(host, ctx.alloc(), request);
             if (engine == null && onDemand != null) {
-                CompletableFuture<Void> issued = onDemand.issue(host, ClientAddresses.clientKey(ctx.channel()), asks);
+                CompletableFuture<Void> issued =
+                        onDemand.issue(host, ClientAddresses.clientKey(ctx.channel()), request);
                 if (issued != null) {
                     awaitCertificate(ctx, issued, bytes);
                     return;

@@ -57,7 +57,7 @@ final class CertificateContextFactory {
      * @param protocols application protocols (ALPN), in order of preference
      */
     SslContext context(CertificateSpec certificate, List<String> protocols) throws SSLException {
-        SslContext context = build(builder(certificate, protocols).sessionCacheSize(MAX_SESSIONS));
+        SslContext context = build(builder(certificate, protocols, engine).sessionCacheSize(MAX_SESSIONS));
         renewTicketKeys(context);
         return context;
     }
@@ -68,11 +68,12 @@ final class CertificateContextFactory {
      * <p>The context does not use the shared session ticket keys. Otherwise, a client could skip the certificate
      * request by resuming a session from another context.
      */
-    SslContext askingContext(CertificateSpec certificate, List<String> protocols) {
-        SslContextBuilder builder = builder(certificate, protocols)
+    SslContext askingContext(CertificateSpec certificate, List<String> protocols, CertificateRequest request) {
+        TlsLibrary library = request == CertificateRequest.ANY_KEY ? TlsLibrary.JDK : engine;
+        SslContextBuilder builder = builder(certificate, protocols, library)
                 .clientAuth(ClientAuth.OPTIONAL)
                 .sessionCacheSize(MAX_SESSIONS_WITH_CHAINS);
-        if (engine == TlsLibrary.OPENSSL) {
+        if (library == TlsLibrary.OPENSSL) {
             builder.option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, ClientCertificate.MAX_CHAIN_BYTES);
         }
         try {
@@ -88,23 +89,23 @@ final class CertificateContextFactory {
      */
     SslContext onDemandContext(CertificateSpec certificate, List<String> protocols) {
         try {
-            return build(builder(certificate, protocols).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
+            return build(builder(certificate, protocols, engine).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
         } catch (SSLException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private SslContextBuilder builder(CertificateSpec certificate, List<String> protocols) {
+    private static SslContextBuilder builder(CertificateSpec certificate, List<String> protocols, TlsLibrary library) {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
-        if (engine == TlsLibrary.OPENSSL) {
+        if (library == TlsLibrary.OPENSSL) {
             // Cache the parsed key, which would otherwise be parsed again for each handshake.
             keys = new OpenSslCachingX509KeyManagerFactory(keys);
         }
         SslContextBuilder builder = SslContextBuilder.forServer(keys)
-                .sslProvider(engine.provider())
+                .sslProvider(library.provider())
                 .trustManager(new DeferredTrust())
                 .sessionTimeout(TicketKeys.ROTATION.toSeconds());
-        return TlsParameters.apply(builder, engine, protocols);
+        return TlsParameters.apply(builder, library, protocols);
     }
 
     private static SslContext build(SslContextBuilder builder) throws SSLException {

@@ -133,7 +133,7 @@ public final class CompiledTls {
                         CertificateValidator.names(spec.chain().get(0)),
                         kind,
                         context,
-                        () -> contexts.askingContext(spec, protocols),
+                        request -> contexts.askingContext(spec, protocols, request),
                         spec.issuer().isPresent()
                                 ? new OnDemandCertificates(spec.issuer().get(), contexts, protocols, System::nanoTime)
                                 : null);

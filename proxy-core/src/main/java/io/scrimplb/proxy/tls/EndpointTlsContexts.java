@@ -11,21 +11,55 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS contexts for one set of trusted CAs. Upstreams share these immutable contexts to avoid loading the same CAs
- * repeatedly. The garbage collector frees the native memory.
- *
- * @param trust the TLS settings, with the server name removed
- * @param any the context that offers HTTP/2 and HTTP/1.1
- * @param http1 the context that offers only HTTP/1.1
+ * The TLS contexts for one set of trusted CAs. Upstreams share these contexts to avoid loading the same CAs
+ * repeatedly. The garbage collector frees the native memory. Thread-safe.
  */
-public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslContext http1) {
+public final class EndpointTlsContexts {
     /**
      * Maximum number of cached TLS sessions. Each endpoint needs a few sessions. At about 2 KiB per session, the cache
      * takes at most 10 MiB.
      */
     private static final int MAX_SESSIONS = 5000;
+
+    private final EndpointTlsSpec trust;
+    private final TrustManager judge;
+    private final TlsLibrary library;
+    private final SslContext any;
+    private final SslContext http1;
+    private @Nullable EndpointTlsContexts ofJdk;
+
+    private EndpointTlsContexts(EndpointTlsSpec trust, TrustManager judge, TlsLibrary library) throws SSLException {
+        this.trust = trust;
+        this.judge = judge;
+        this.library = library;
+        this.any = context(trust, judge, library, ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
+        this.http1 = context(trust, judge, library, ApplicationProtocolNames.HTTP_1_1);
+    }
+
+    /** Returns the TLS settings, with the server name removed. */
+    public EndpointTlsSpec trust() {
+        return trust;
+    }
+
+    TlsLibrary library() {
+        return library;
+    }
+
+    /** Returns the context that offers HTTP/1.1, and optionally HTTP/2. */
+    SslContext offering(boolean http2) {
+        return http2 ? any : http1;
+    }
+
+    /** Returns contexts with the same settings for the JDK's library, creating them on first use. */
+    synchronized EndpointTlsContexts ofJdk() throws SSLException {
+        if (ofJdk == null) {
+            ofJdk = new EndpointTlsContexts(trust, judge, TlsLibrary.JDK);
+        }
+        return ofJdk;
+    }
 
     /**
      * Returns the spec without its server name, for use as a cache key. Upstreams that differ only in server name can
@@ -40,10 +74,7 @@ public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslCont
         TrustManager judge = trust.insecure()
                 ? InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0]
                 : EndpointTrust.of(trust.authorities());
-        return new EndpointTlsContexts(
-                trust,
-                context(trust, judge, engine, ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1),
-                context(trust, judge, engine, ApplicationProtocolNames.HTTP_1_1));
+        return new EndpointTlsContexts(trust, judge, engine);
     }
 
     private static SslContext context(EndpointTlsSpec trust, TrustManager judge, TlsLibrary engine, String... protocols)

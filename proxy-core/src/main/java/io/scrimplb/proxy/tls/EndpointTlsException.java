@@ -2,6 +2,7 @@ package io.scrimplb.proxy.tls;
 
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
+import java.security.cert.CertificateException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,8 +12,16 @@ import org.jspecify.annotations.Nullable;
 public final class EndpointTlsException extends IOException {
     private static final long serialVersionUID = 1;
 
-    EndpointTlsException(String message, @Nullable Throwable cause) {
+    private final boolean refused;
+
+    private EndpointTlsException(String message, @Nullable Throwable cause, boolean refused) {
         super(message, cause);
+        this.refused = refused;
+    }
+
+    /** Returns whether the endpoint ended the handshake, with or without an alert. */
+    boolean wasRefused() {
+        return refused;
     }
 
     @Override
@@ -22,7 +31,7 @@ public final class EndpointTlsException extends IOException {
 
     /** Returns the exception for an upstream whose TLS settings could not be applied. The status shows the details. */
     public static EndpointTlsException notConfigured() {
-        return new EndpointTlsException("its TLS settings do not work; run 'scrimp status' for details", null);
+        return new EndpointTlsException("its TLS settings do not work; run 'scrimp status' for details", null, false);
     }
 
     /**
@@ -31,12 +40,13 @@ public final class EndpointTlsException extends IOException {
      */
     static EndpointTlsException of(Throwable failure) {
         Throwable at = failure;
-        while (at.getCause() != null && !(at instanceof java.security.cert.CertificateException)) {
+        while (at.getCause() != null && !(at instanceof CertificateException)) {
             at = at.getCause();
         }
         // Replace the message of a NotSslRecordException, because it contains the raw bytes that the endpoint sent.
         String message =
                 at instanceof NotSslRecordException ? "it does not speak TLS" : String.valueOf(at.getMessage());
-        return new EndpointTlsException(message, failure);
+        boolean refused = !(at instanceof NotSslRecordException || at instanceof CertificateException);
+        return new EndpointTlsException(message, failure, refused);
     }
 }

@@ -8,6 +8,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,8 +57,7 @@ public final class OnDemandCertificates {
     private static final class Issued {
         final CertificateSpec spec;
 
-        /** The contexts for TCP, keyed by whether they request a client certificate. */
-        final Map<Boolean, SslContext> tcp = new HashMap<>();
+        final Map<CertificateRequest, SslContext> tcp = new EnumMap<>(CertificateRequest.class);
 
         volatile @Nullable QuicSslContext quic;
 
@@ -106,9 +106,9 @@ public final class OnDemandCertificates {
 
     /** Creates the TLS handler for a client connection, or returns null if {@link #issue} must be called first. */
     public synchronized @Nullable SslHandler newHandler(
-            String host, ByteBufAllocator allocator, boolean asksForCertificate) {
+            String host, ByteBufAllocator allocator, CertificateRequest request) {
         Issued issued = cache.get(host);
-        return issued == null ? null : tcpContext(issued, asksForCertificate).newHandler(allocator);
+        return issued == null ? null : tcpContext(issued, request).newHandler(allocator);
     }
 
     /**
@@ -117,20 +117,20 @@ public final class OnDemandCertificates {
      * @param client the key of the client's IPv4 address or IPv6 network
      * @return a future that completes once the certificate is cached, or null if a limit prevents issuing it
      */
-    public synchronized @Nullable CompletableFuture<Void> issue(String host, long client, boolean asksForCertificate) {
+    public synchronized @Nullable CompletableFuture<Void> issue(String host, long client, CertificateRequest request) {
         if (cache.containsKey(host)) {
             return CompletableFuture.completedFuture(null);
         }
         if (!pending.containsKey(host) && pending.size() < MAX_ISSUED && admit(new Client(client, false))) {
-            pending.put(host, CompletableFuture.runAsync(() -> issueForTcp(host, asksForCertificate), background));
+            pending.put(host, CompletableFuture.runAsync(() -> issueForTcp(host, request), background));
         }
         return pending.get(host);
     }
 
-    private void issueForTcp(String host, boolean asksForCertificate) {
+    private void issueForTcp(String host, CertificateRequest request) {
         try {
             Issued issued = new Issued(issuer.apply(host));
-            tcpContext(issued, asksForCertificate);
+            tcpContext(issued, request);
             store(host, issued);
         } finally {
             synchronized (this) {
@@ -139,12 +139,12 @@ public final class OnDemandCertificates {
         }
     }
 
-    private SslContext tcpContext(Issued issued, boolean asksForCertificate) {
+    private SslContext tcpContext(Issued issued, CertificateRequest request) {
         return issued.tcp.computeIfAbsent(
-                asksForCertificate,
-                asks -> asks
-                        ? contexts.askingContext(issued.spec, protocols)
-                        : contexts.onDemandContext(issued.spec, protocols));
+                request,
+                wanted -> wanted == CertificateRequest.NONE
+                        ? contexts.onDemandContext(issued.spec, protocols)
+                        : contexts.askingContext(issued.spec, protocols, wanted));
     }
 
     /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,8 +17,10 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.EndpointPolicy;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.Part;
@@ -43,6 +46,8 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS to endpoints: which certificates the proxy accepts, and what the client gets after a refusal. */
 final class HttpsEndpointTest {
@@ -104,6 +109,42 @@ final class HttpsEndpointTest {
         RawResponse response = get();
         assertThat(response.status()).isEqualTo(502);
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("upstream-tls");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Ed25519", "secp521r1"})
+    void anEndpointWithARareKeyIsReachedAndVerified(String type) throws Exception {
+        HttpEndpoint endpoint = endpoint(AUTHORITY.withKey(type, "backend.example"));
+        proxy.by(TlsEngine.OPENSSL).start(spec(endpoint.address(), trusting("backend.example")));
+
+        assertThat(get().text()).isEqualTo("secret");
+        int connections = endpoint.connections();
+        endpoint.closeConnections();
+        await().until(() -> endpoint.open() == 0);
+        assertThat(get().text()).isEqualTo("secret");
+        assertThat(endpoint.connections()).as("no handshake fails again").isEqualTo(connections + 1);
+
+        proxy.swap(spec(endpoint.address(), trusting("other.example")));
+        assertRefused();
+    }
+
+    @Test
+    void theFirstHealthCheckOfAnEndpointWithARareKeyPasses() throws Exception {
+        HttpEndpoint endpoint = endpoint(AUTHORITY.withKey("Ed25519", "backend.example"));
+        HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofHours(1), NEVER, 1, 1);
+        UpstreamSpec upstream = spec(endpoint.address(), trusting("backend.example"))
+                .build()
+                .upstreams()
+                .get(0);
+        proxy.by(TlsEngine.OPENSSL)
+                .start(SpecBuilder.web()
+                        .upstream(upstream.with(EndpointPolicy.DEFAULT.with(Optional.of(check))))
+                        .route("*", "/", "app"));
+
+        await().until(() ->
+                endpoint.requests() > 0 || !proxy.server().unhealthy().isEmpty());
+
+        assertThat(proxy.server().unhealthy()).isEmpty();
     }
 
     @EveryEngine

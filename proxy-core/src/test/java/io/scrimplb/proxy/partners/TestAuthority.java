@@ -70,6 +70,13 @@ public final class TestAuthority {
         return spec(generate("EC", "secp384r1"), names);
     }
 
+    /** @param type {@code Ed25519}, or the name of a curve such as {@code secp521r1} */
+    public CertificateSpec withKey(String type, String... names) throws GeneralSecurityException {
+        return spec(
+                type.equals("Ed25519") ? KeyPairGenerator.getInstance(type).generateKeyPair() : generate("EC", type),
+                names);
+    }
+
     /** All of these certificates have the same key. */
     public CertificateSpec rsa(String... names) {
         BigInteger modulus = RSA_P.multiply(RSA_Q);

@@ -84,6 +84,23 @@ class HonestTrafficIT {
                     new Row("Chromium's WebSocket to a device that minds capitals", "webSocket", "app.test"),
                     new Row("a user in 201 groups, with forward auth", "groups", "login.test")),
             List.of(
+                    new Row("no body, and an empty DATA frame", "emptyData", "app.test"),
+                    new Row("no body, and an empty DATA frame, with forward auth", "emptyData", "login.test"),
+                    new Row("no body, and an empty DATA frame, to HTTP/2", "emptyData", "h2c.test"),
+                    new Row(
+                            "no body, and an empty DATA frame, to PHP",
+                            "emptyDataToPhp",
+                            "php.test",
+                            List.of(Proxy.SCRIMP)),
+                    new Row("an empty POST whose end has arrived", "emptyPost", "app.test", List.of(Proxy.SCRIMP)),
+                    new Row("a GET with a body of unknown length", "getWithBody", "app.test"),
+                    new Row("streams that wait for the server to speak first", "openStreams", "h2c.test"),
+                    new Row("two lines of each forwarding header", "twoLines", "app.test")),
+            List.of(
+                    new Row("an application with an Ed25519 key", "request", "ed25519.test"),
+                    new Row("an application with a P-521 key", "request", "p521.test"),
+                    new Row("client certificates with Ed25519 and P-521 keys", "clientKeys", "staff.test")),
+            List.of(
                     new Row("small requests after 100 pictures", "gallery", "app.test"),
                     new Row("the gallery in Chromium", "chromium", "app.test", List.of(Proxy.SCRIMP)),
                     new Row("30 pictures and an outage of 8 s", "outage", "app.test"),
@@ -127,6 +144,26 @@ class HonestTrafficIT {
                   addresses: ["127.0.0.1:3443"]
                   protocol: https
                   backend-tls: {insecure: true}
+                - name: ed25519
+                  domains: ed25519.test
+                  listen-port: 8080
+                  addresses: ["127.0.0.1:3444"]
+                  protocol: https
+                  backend-tls: {insecure: true}
+                  health: {path: /echo}
+                - name: p521
+                  domains: p521.test
+                  listen-port: 8080
+                  addresses: ["127.0.0.1:3445"]
+                  protocol: https
+                  backend-tls: {insecure: true}
+                - name: staff
+                  domains: staff.test
+                  listen-port: 8443
+                  addresses: ["127.0.0.1:3000"]
+                  filters: [{auth: {client-ca: staff.pem}}]
+                - {name: h2c, domains: h2c.test, listen-port: 8443, addresses: ["127.0.0.1:3002"], protocol: h2c}
+                - {name: secure-php, domains: php.test, listen-port: 8443, files: {dir: "%1$s", php: "%2$s"}}
                 - name: login
                   domains: login.test
                   listen-port: 8443
@@ -178,6 +215,33 @@ class HonestTrafficIT {
                         tls_insecure_skip_verify
                     }
                 }
+            }
+            http://ed25519.test:9080 {
+                reverse_proxy https://127.0.0.1:3444 {
+                    transport http {
+                        tls_insecure_skip_verify
+                    }
+                }
+            }
+            http://p521.test:9080 {
+                reverse_proxy https://127.0.0.1:3445 {
+                    transport http {
+                        tls_insecure_skip_verify
+                    }
+                }
+            }
+            https://staff.test:9443 {
+                tls chain.pem key.pem {
+                    client_auth {
+                        mode require_and_verify
+                        trusted_ca_cert_file staff.pem
+                    }
+                }
+                reverse_proxy 127.0.0.1:3000
+            }
+            https://h2c.test:9443 {
+                tls chain.pem key.pem
+                reverse_proxy h2c://127.0.0.1:3002
             }
             http://rules.test:9080 {
                 respond /admin* 403
@@ -237,7 +301,8 @@ class HonestTrafficIT {
 
     private Scrimp visit(Row row, Proxy proxy) throws Exception {
         String host = "visitor" + ++hosts;
-        fabric.server(host, hosts + (List.of("port", "ipv6").contains(row.visit()) ? FIRST_TRUSTED_HOST : 0));
+        fabric.server(
+                host, hosts + (List.of("port", "ipv6", "twoLines").contains(row.visit()) ? FIRST_TRUSTED_HOST : 0));
         fabric.limitDownloads(host, "20mbit");
         return run(
                 fabric.on(host),
@@ -293,7 +358,7 @@ class HonestTrafficIT {
     private void writeFiles() throws Exception {
         Path chain = directory.resolve("chain.pem");
         TestCertificateAuthority.root("visitors")
-                .issue("app.test", "login.test", "tunnel.test")
+                .issue("app.test", "login.test", "tunnel.test", "staff.test", "h2c.test", "php.test")
                 .write(chain, directory.resolve("key.pem"));
         try (InputStream pem = Files.newInputStream(chain)) {
             byte[] key = CertificateFactory.getInstance("X.509")
@@ -305,6 +370,7 @@ class HonestTrafficIT {
         }
         Path www = Files.createDirectory(directory.resolve("www"));
         Files.writeString(www.resolve("small.php"), "<?php echo 'small';");
+        Files.writeString(www.resolve("length.php"), "<?php echo json_encode($_SERVER['CONTENT_LENGTH'] ?? '');");
         Files.writeString(www.resolve("large.php"), """
                 <?php header('Content-Type: video/mp4');
                 for ($i = 0; $i < $_GET['mb']; $i++) {
