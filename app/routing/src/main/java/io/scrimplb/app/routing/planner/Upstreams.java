@@ -312,8 +312,9 @@ final class Upstreams {
             InetAddress host = endpoint.getAddress();
             boolean seesLocalhost =
                     TunnelAddress.is(host) || (host.isLoopbackAddress() && source.tunnel() != TunnelMode.OFF);
-            if (!port.udp() && seesLocalhost && !member.isChild()) {
+            if (!port.udp() && seesLocalhost && !learnsClient && !member.isChild()) {
                 findings.add(
+        boolean learnsClient = member.application().options().proxyProtocol() != null;
                         member.definition(),
                         RegistryProblem.PORT_OPEN_TO_ALL.of(arg("port", port), arg("source", source.handle())));
             } else if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {

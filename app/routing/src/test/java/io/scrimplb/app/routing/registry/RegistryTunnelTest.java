@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.membership.Claims;
@@ -66,6 +67,17 @@ final class RegistryTunnelTest {
                         + " be public.");
 
         directly(database(null), http("blog"));
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anApplicationThatGetsTheProxyProtocolSeesItsClients() {
+        cluster.joinBackends("pi");
+        throughTunnel(database(null)
+                .withOptions(new ApplicationOptions(
+                        null, ApplicationOptions.ProxyProtocol.V2, null, SettingsLayer.NONE, List.of(), null, "")));
+
+        assertThat(cluster.endpoints("db")).hasSize(1);
         assertThat(cluster.problems()).isEmpty();
     }
 
