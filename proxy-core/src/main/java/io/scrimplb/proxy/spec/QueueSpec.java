@@ -10,8 +10,9 @@ import java.time.Duration;
  * @param maxWaiting the maximum number of requests queued while no endpoint is available, or 0 to disable queueing;
  *     excess requests receive a 503
  * @param maxWait how long a request may be queued before it receives a 503
+ * @param starting whether the application is known to be starting, so that {@link #MAX_ABSENCE} does not apply
  */
-public record QueueSpec(int maxInFlight, int maxWaiting, Duration maxWait) {
+public record QueueSpec(int maxInFlight, int maxWaiting, Duration maxWait, boolean starting) {
     /** No concurrency limit, and a queue of 100 requests that wait for up to 5 s. */
     public static final QueueSpec DEFAULT = new QueueSpec(Integer.MAX_VALUE, 100, Duration.ofSeconds(5));
 
@@ -27,8 +28,22 @@ public record QueueSpec(int maxInFlight, int maxWaiting, Duration maxWait) {
      */
     public static final Duration MAX_HOLD = Duration.ofMinutes(1);
 
+    /**
+     * How long an application may be without any endpoint before new requests get a 503 at once. An application that is
+     * asleep or being deployed keeps a placeholder, so this limit does not apply to it.
+     */
+    public static final Duration MAX_ABSENCE = Duration.ofMinutes(2);
+
+    public QueueSpec(int maxInFlight, int maxWaiting, Duration maxWait) {
+        this(maxInFlight, maxWaiting, maxWait, false);
+    }
+
+    public QueueSpec withStarting(boolean isStarting) {
+        return new QueueSpec(maxInFlight, maxWaiting, maxWait, isStarting);
+    }
+
     /** Returns a copy with queueing disabled. */
     public QueueSpec withoutWaiting() {
-        return new QueueSpec(maxInFlight, 0, maxWait);
+        return new QueueSpec(maxInFlight, 0, maxWait, starting);
     }
 }

@@ -116,6 +116,9 @@ public final class EndpointChoice {
         if (awaitsRelease(among, pick)) {
             return true;
         }
+        if (among.staysAway(nowNanos)) {
+            return false;
+        }
         int unusable = 0;
         int otherVersions = 0;
         for (Endpoint endpoint : among.endpoints()) {

@@ -36,8 +36,11 @@ public final class RequestQueue {
      */
     private final AtomicLong served = new AtomicLong();
 
-    /** The {@link System#nanoTime()} until which a removed endpoint is expected to return, or null if none is. */
-    private volatile @Nullable Long restartEndNanos;
+    /** Null until an endpoint has been removed. */
+    private volatile @Nullable Removal lastRemoval;
+
+    /** @param restarting whether the endpoint was removed only because its tunnel is restarting */
+    private record Removal(long nanos, boolean restarting) {}
 
     /**
      * The queue state of one client. The queue is served in numbered rounds, with one request per client in each round.
@@ -215,12 +218,18 @@ public final class RequestQueue {
 
     /** Records that an endpoint was removed, and whether that is only because its tunnel is restarting. */
     public void endpointRemoved(boolean restarting, long nowNanos) {
-        restartEndNanos = restarting ? nowNanos + QueueSpec.MAX_HOLD.toNanos() : null;
+        lastRemoval = new Removal(nowNanos, restarting);
     }
 
     /** Returns whether the endpoint that was removed last is still expected to return. */
     boolean expectsRestart(long nowNanos) {
-        Long endNanos = restartEndNanos;
-        return endNanos != null && nowNanos - endNanos < 0;
+        Removal last = lastRemoval;
+        return last != null && last.restarting && nowNanos - last.nanos < QueueSpec.MAX_HOLD.toNanos();
+    }
+
+    /** Returns the {@link System#nanoTime()} at which an endpoint was last removed, or {@code otherwise} if none was. */
+    long lastRemovalNanos(long otherwise) {
+        Removal last = lastRemoval;
+        return last == null ? otherwise : last.nanos;
     }
 }

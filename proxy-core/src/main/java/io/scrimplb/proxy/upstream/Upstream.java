@@ -230,6 +230,13 @@ public record Upstream(
         return limits().maxInFlight() != Integer.MAX_VALUE;
     }
 
+    /** Returns whether the application has been without any endpoint for so long that none is expected soon. */
+    boolean staysAway(long nowNanos) {
+        return endpoints.isEmpty()
+                && !limits().starting()
+                && nowNanos - queue().lastRemovalNanos(state.sinceNanos()) >= QueueSpec.MAX_ABSENCE.toNanos();
+    }
+
     /** Returns whether an attempt to wake one of the application's sleeping endpoints has failed. */
     public boolean hasFailedToStart() {
         for (Endpoint endpoint : endpoints) {

@@ -46,6 +46,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A member holds the requests of its endpoints. */
 class HoldTest {
@@ -96,6 +98,20 @@ class HoldTest {
             assertThat(client.response().text()).isEqualTo("a");
         }
         assertThat(a.clientRequests()).isEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PAUSED", "SLEEPING"})
+    void requestsWaitHoweverLongAgoTheHoldBegan(Hold hold) throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()).queue(NO_WAITING));
+        hold(a.address(), hold);
+        proxy.passTime(Duration.ofMinutes(17));
+
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        proxy.awaitQueued();
+        hold(a.address(), Hold.NONE);
+
+        assertThat(client.response().text()).isEqualTo("a");
     }
 
     @Test

@@ -26,12 +26,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Requests that wait because their application has no endpoint for them at the moment. */
 final class QueueTest {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
     private static final Duration SHORT = Duration.ofMillis(300);
+    private static final QueueSpec HALF_A_MINUTE = new QueueSpec(NO_LIMIT, 10, Duration.ofSeconds(30));
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -48,16 +50,90 @@ final class QueueTest {
     @EnumSource
     void aRequestToAnApplicationWithoutAnEndpointWaitsForOne(EndpointKind kind) throws Exception {
         proxy.start(kind.spec().queue(new QueueSpec(NO_LIMIT, 10, NEVER)));
-        CompletableFuture<Boolean> answered = CompletableFuture.supplyAsync(() -> {
-            try {
-                return kind.answers(proxy);
-            } catch (IOException e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        CompletableFuture<Boolean> answered = ask(kind);
         awaitActive(1);
 
         proxy.swap(kind.spec(kind.start(proxy)));
+
+        assertThat(answered.join()).isTrue();
+    }
+
+    private CompletableFuture<Boolean> ask(EndpointKind kind) {
+        return CompletableFuture.supplyAsync(() -> {
+            try {
+                return kind.answers(proxy);
+            } catch (IOException e) {
+                return false;
+            }
+        });
+    }
+
+    /** Returns whether a new request or session is queued. If so, it is served by an endpoint that then goes away. */
+    private boolean waits(EndpointKind kind) {
+        CompletableFuture<Boolean> answered = ask(kind);
+        await().until(() -> answered.isDone()
+                || proxy.server().traffic().conditions().iterator().next().waiting() > 0);
+        if (answered.isDone()) {
+            return false;
+        }
+        proxy.swap(kind.spec(kind.start(proxy)).queue(HALF_A_MINUTE));
+        assertThat(answered.join()).isTrue();
+        proxy.swap(kind.spec().queue(HALF_A_MINUTE));
+        return true;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HTTP", "TCP"})
+    void requestsWaitOnlyForTwoMinutesAfterTheLastEndpointHasGone(EndpointKind kind) {
+        proxy.start(kind.spec(kind.start(proxy)).queue(HALF_A_MINUTE));
+        proxy.passTime(Duration.ofMinutes(10));
+        proxy.swap(kind.spec().queue(HALF_A_MINUTE));
+
+        proxy.passTime(Duration.ofSeconds(119));
+        assertThat(waits(kind)).isTrue();
+
+        proxy.passTime(Duration.ofSeconds(119));
+        proxy.swap(kind.spec().queue(new QueueSpec(NO_LIMIT, 11, Duration.ofSeconds(30))));
+        proxy.passTime(Duration.ofSeconds(2));
+        assertThat(waits(kind)).isFalse();
+
+        proxy.swap(kind.spec(kind.start(proxy)).queue(HALF_A_MINUTE));
+        proxy.swap(kind.spec().queue(HALF_A_MINUTE));
+        assertThat(waits(kind)).as("after the next stop").isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"119, true", "121, false"})
+    void withoutAnyEndpointSoFarTheTwoMinutesCountFromTheStart(int seconds, boolean waits) {
+        proxy.start(SpecBuilder.webTo().queue(HALF_A_MINUTE));
+
+        proxy.passTime(Duration.ofSeconds(seconds));
+
+        assertThat(waits(EndpointKind.HTTP)).isEqualTo(waits);
+    }
+
+    @Test
+    void requestsWaitAgainWhileTheApplicationIsStartingButNotAfterItHasCrashed() {
+        proxy.start(SpecBuilder.webTo().queue(HALF_A_MINUTE));
+        proxy.passTime(Duration.ofMinutes(17));
+
+        proxy.swap(SpecBuilder.webTo().queue(HALF_A_MINUTE.withStarting(true)));
+        proxy.swap(SpecBuilder.webTo().queue(HALF_A_MINUTE));
+        assertThat(waits(EndpointKind.HTTP)).isFalse();
+
+        proxy.swap(SpecBuilder.webTo().queue(HALF_A_MINUTE.withStarting(true)));
+        assertThat(waits(EndpointKind.HTTP)).isTrue();
+    }
+
+    @Test
+    void aRequestThatIsQueuedKeepsItsPlaceBeyondTheTwoMinutes() {
+        proxy.start(SpecBuilder.webTo().queue(HALF_A_MINUTE));
+        proxy.passTime(Duration.ofSeconds(110));
+        CompletableFuture<Boolean> answered = ask(EndpointKind.HTTP);
+        proxy.awaitQueued();
+
+        proxy.passTime(Duration.ofSeconds(20));
+        proxy.swap(SpecBuilder.webTo(EndpointKind.HTTP.start(proxy)).queue(HALF_A_MINUTE));
 
         assertThat(answered.join()).isTrue();
     }

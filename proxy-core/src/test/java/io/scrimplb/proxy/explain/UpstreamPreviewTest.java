@@ -111,7 +111,8 @@ final class UpstreamPreviewTest {
         List<Endpoint> all = List.of(endpoints);
         return Upstream.plain(
                 new UpstreamSpec("app", policy, List.of()).with(limits),
-                new Upstream.State(new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, 0),
+                new Upstream.State(
+                        new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, System.nanoTime()),
                 all,
                 Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }

@@ -74,7 +74,8 @@ final class AttemptTest {
         AtomicInteger cursor = new AtomicInteger();
         return Upstream.plain(
                 new UpstreamSpec("app", policy, List.of()).with(new QueueSpec(1, 10, Duration.ofMillis(1))),
-                new Upstream.State(new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, 0),
+                new Upstream.State(
+                        new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, System.nanoTime()),
                 all,
                 Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }

@@ -130,6 +130,11 @@ public record Application(
         return endpoint != null && endpoint.unhealthy();
     }
 
+    /** Returns whether this is a container that has just started, and does not accept connections yet. */
+    public boolean isStarting() {
+        return endpoint != null && endpoint.starting();
+    }
+
     /** Returns whether the application is defined by container labels. */
     public boolean isContainer() {
         return origin.kind() == Origin.Kind.CONTAINER;

@@ -111,9 +111,15 @@ final class Upstreams {
                 endpoints(application, endpointPolicy, disabled),
                 connection.toSpec(protocol, exactDomain(hosts), filters),
                 endpointPolicy,
-                first.settings().queue(),
+                first.settings().queue().withStarting(isStarting(application)),
                 filters,
                 application.rollout().plan().split());
+    }
+
+    private static boolean isStarting(MergedApplication application) {
+        return application.members().stream()
+                .anyMatch(member ->
+                        member.application().isStarting() && !member.source().isAbsent());
     }
 
     private static boolean usesResources(BalancePolicy policy) {
@@ -308,13 +314,13 @@ final class Upstreams {
     private void reportOpenPort(Candidate member) {
         ListenPort port = ListenPort.of(member.routes().get(0));
         Source source = member.source();
+        boolean learnsClient = member.application().options().proxyProtocol() != null;
         for (InetSocketAddress endpoint : member.endpoints()) {
             InetAddress host = endpoint.getAddress();
             boolean seesLocalhost =
                     TunnelAddress.is(host) || (host.isLoopbackAddress() && source.tunnel() != TunnelMode.OFF);
             if (!port.udp() && seesLocalhost && !learnsClient && !member.isChild()) {
                 findings.add(
-        boolean learnsClient = member.application().options().proxyProtocol() != null;
                         member.definition(),
                         RegistryProblem.PORT_OPEN_TO_ALL.of(arg("port", port), arg("source", source.handle())));
             } else if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {

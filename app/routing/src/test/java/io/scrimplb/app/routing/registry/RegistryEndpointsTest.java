@@ -66,6 +66,18 @@ final class RegistryEndpointsTest {
     }
 
     @Test
+    void theProxyLearnsThatAnyContainerOfAnApplicationIsStarting() {
+        NamedEndpoint web = NamedEndpoint.of("web", null);
+        cluster.backend("a", BLOG.at(Application.NO_PORT, web)).backend("b", BLOG.at(Application.NO_PORT, web));
+        assertThat(cluster.upstreamAt("blog.test").queue().starting()).isFalse();
+
+        cluster.announce("b", BLOG.at(Application.NO_PORT, web.withStarting(true)));
+
+        assertThat(cluster.upstreamAt("blog.test").queue().starting()).isTrue();
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
     void anEndpointWithoutAnAddressKeepsTheRoutesAndIsNoFault() {
         cluster.backend("a", BLOG.at(Application.NO_PORT, NamedEndpoint.of("web", null)));
         cluster.pass(Duration.ofDays(1));
@@ -107,6 +119,7 @@ final class RegistryEndpointsTest {
                         "web",
                         "172.17.0.2",
                         AddressRange.parse("172.17.0.0/16").orElseThrow(),
+                        false,
                         false,
                         false,
                         false,

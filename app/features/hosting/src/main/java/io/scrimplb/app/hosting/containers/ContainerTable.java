@@ -17,6 +17,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.settings.ContainerDefaults;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.spec.QueueSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -406,6 +407,19 @@ final class ContainerTable {
         return holderFor(entry).isPresent() && placeOf(entry, port, udp).isEmpty();
     }
 
+    /** Returns whether a container has started recently and does not accept connections yet, so that requests should wait. */
+    private boolean isStarting(Entry entry, ContainerTarget target, Instant now) {
+        return isUnreached(entry, target.port(), target.udp()) && now.isBefore(entry.since.plus(QueueSpec.MAX_ABSENCE));
+    }
+
+    Set<ContainerTarget> startingTargets(Instant now) {
+        return targets.stream()
+                .filter(target -> entryOf(target)
+                        .filter(entry -> isStarting(entry, target, now))
+                        .isPresent())
+                .collect(Collectors.toSet());
+    }
+
     /** Returns the TCP ports that have an address. */
     Map<Port, NetworkPath> reached() {
         Map<Port, NetworkPath> reached = new HashMap<>();
@@ -483,7 +497,9 @@ final class ContainerTable {
         for (Deleted gone : deleted) {
             for (Labelled application : gone.labels().applications()) {
                 definitions.add(withOrigin(
-                        definition(gone.container(), application, Optional.empty()), gone.container(), gone.labels()));
+                        definition(gone.container(), application, Optional.empty(), false),
+                        gone.container(),
+                        gone.labels()));
             }
         }
         var advice = new TraefikAdvice(
@@ -505,12 +521,16 @@ final class ContainerTable {
             }
             for (Labelled application : labels.applications()) {
                 String name = application.config().name();
+                ContainerTarget target = ContainerTarget.of(application.config(), entry.container.name());
                 definitions.add(withOrigin(
-                        definition(entry.container, application, placeOf(entry, application)),
+                        definition(
+                                entry.container,
+                                application,
+                                placeOf(entry, application),
+                                isStarting(entry, target, now)),
                         entry.container,
                         labels));
-                trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
-                        .ifPresent(problems::add);
+                trouble(entry, target, now).ifPresent(problems::add);
                 byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
             }
         });
@@ -577,14 +597,14 @@ final class ContainerTable {
         return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
     }
 
-    private Application definition(Container container, Labelled application, Optional<Place> found) {
+    private Application definition(Container container, Labelled application, Optional<Place> found, boolean starting) {
         NamedEndpoint endpoint =
                 NamedEndpoint.of(ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null);
         if (found.isEmpty()) {
             boolean beingReplaced =
                     interruptions.containsKey(application.config().name());
             return (beingReplaced ? ContainerDefaults.duringReplacement(application.config()) : application.config())
-                    .at(Application.NO_PORT, endpoint);
+                    .at(Application.NO_PORT, endpoint.withStarting(starting));
         }
         return found.get().applyTo(application.config(), endpoint);
     }

@@ -16,6 +16,7 @@ import io.scrimplb.app.hosting.containers.engine.EngineReplies.Summary;
 import io.scrimplb.app.hosting.containers.engine.EngineSocket;
 import io.scrimplb.app.hosting.containers.engine.Image;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -131,6 +132,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile UnconfirmedRoutes unconfirmedRoutes = UnconfirmedRoutes.NONE;
     private volatile List<Container> containers = List.of();
     private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
+    private volatile Set<ContainerTarget> startingTargets = Set.of();
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
@@ -284,10 +286,12 @@ public final class ContainerWatcher implements AutoCloseable {
 
     /** Returns a {@linkplain #follow followed} definition with its container's address, or without a port if the container is not ready. */
     public Application locate(Application definition) {
-        ContainerTable.Place found = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
+        ContainerTarget target = ContainerTarget.of(definition, definition.endpointName());
+        NamedEndpoint endpoint = Objects.requireNonNull(definition.endpoint());
+        ContainerTable.Place found = targetAddresses.get(target);
         return found == null
-                ? definition.withPort(Application.NO_PORT)
-                : found.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
+                ? definition.at(Application.NO_PORT, endpoint.withStarting(startingTargets.contains(target)))
+                : found.applyTo(definition, endpoint);
     }
 
     /** Returns whether a definition names a container that is missing or stopped. */
@@ -560,7 +564,8 @@ public final class ContainerWatcher implements AutoCloseable {
         unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
         targetAddresses = table.targetAddresses();
-        List<?> next = List.of(result.applications(), problems, targetAddresses);
+        startingTargets = table.startingTargets(clock.instant());
+        List<?> next = List.of(result.applications(), problems, targetAddresses, startingTargets);
         if (!next.equals(published)) {
             published = next;
             consumer.accept(result.applications(), problems);

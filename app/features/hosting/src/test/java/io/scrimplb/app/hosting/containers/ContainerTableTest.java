@@ -123,6 +123,25 @@ final class ContainerTableTest {
     }
 
     @Test
+    void aContainerThatDoesNotListenCountsAsStartingForTwoMinutes() {
+        table.put(Container.of(container("slow", "172.17.0.2", 80, DOMAIN), Set.of()), Image.NONE, now);
+
+        after(Duration.ofSeconds(119));
+        assertThat(applications()).singleElement().matches(Application::isStarting);
+        after(Duration.ofSeconds(1));
+        assertThat(applications()).noneMatch(Application::isStarting);
+    }
+
+    @Test
+    void aContainerThatCrashesBeforeItListensIsNoLongerStarting() {
+        table.put(Container.of(container("slow", "172.17.0.2", 80, DOMAIN), Set.of()), Image.NONE, now);
+
+        table.interrupted("slow");
+
+        assertThat(applications()).noneMatch(Application::isStarting);
+    }
+
+    @Test
     void aStoppedContainerIsNeverRemoved() {
         run("admin", DOMAIN, ADMIN, ALLOW);
 

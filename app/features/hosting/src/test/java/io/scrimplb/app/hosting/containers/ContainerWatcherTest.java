@@ -243,6 +243,23 @@ final class ContainerWatcherTest {
     }
 
     @Test
+    void aNamedContainerIsStartingOnlyWhileItRunsWithoutListening() throws IOException {
+        Application wiki = Application.named("wiki").at(port, NamedEndpoint.ofContainer("wiki"));
+        watcher.follow(List.of(wiki));
+        watch(container("wiki", "127.0.0.2", port));
+        await().until(() -> watcher.locate(wiki).isStarting());
+
+        engine.state("wiki", "paused", "pause");
+        await().until(() -> !watcher.locate(wiki).isStarting());
+        engine.state("wiki", "running", "unpause");
+        await().until(() -> watcher.locate(wiki).isStarting());
+
+        listen("127.0.0.2");
+        await().until(() -> watcher.locate(wiki).hasPort());
+        assertThat(watcher.locate(wiki).isStarting()).isFalse();
+    }
+
+    @Test
     void aContainerThatDoesNotListenYetIsNoEndpoint() throws IOException {
         watch(container("slow", "127.0.0.2", port, BLOG));
         settle("other");

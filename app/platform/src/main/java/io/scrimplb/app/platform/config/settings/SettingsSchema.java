@@ -158,7 +158,8 @@ public final class SettingsSchema {
     static final Key<Duration> QUEUE_TIMEOUT = Key.of(
                     "queue-timeout",
                     ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
-                    "Time after which a waiting request gets 503.")
+                    "Time after which a waiting request gets 503. Requests do not wait for an application that has had no"
+                            + " endpoint for two minutes, unless it is starting, asleep or being deployed.")
             .defaultsTo("5s");
 
     static final Key<Boolean> COMPRESS = Key.of(
