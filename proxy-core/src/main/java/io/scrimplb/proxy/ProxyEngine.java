@@ -33,6 +33,7 @@ import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
@@ -170,8 +171,8 @@ public final class ProxyEngine implements ProxyServer {
         List<SpecProblem> problems = new ArrayList<>(next.problems());
         ProxyTrust trust = CompiledSpec.trust(wanted, problems);
 
-        // A listener keeps its socket unless its address or type has changed. When a listener moves to another port,
-        // the old socket keeps serving until the new socket is open.
+        // A listener keeps its handle, and with it its connections, unless its port or type has changed. When a
+        // listener moves to another port, the old sockets keep serving until the new ones are open.
         Map<ListenerHandle, ListenerSpec> handles = new HashMap<>();
         Map<ListenerSpec, ListenerHandle> opening = new LinkedHashMap<>();
         Set<String> staying = new HashSet<>();
@@ -179,12 +180,13 @@ public final class ProxyEngine implements ProxyServer {
             ListenerHandle handle = listeners.handle(listener.name());
             ListenerSpec open = listeners.spec(listener.name());
             if (handle != null && open != null) {
-                if (sameSocket(listener, open)) {
+                if (samePort(listener, open)) {
                     handles.put(handle, listener);
+                    opening.put(listener, handle);
                     staying.add(listener.name());
                     continue;
                 }
-                if (listener.address().getPort() != open.address().getPort()) {
+                if (listener.port() != open.port()) {
                     handles.put(handle, asOpened(listener, open));
                     staying.add(listener.name());
                 }
@@ -199,15 +201,9 @@ public final class ProxyEngine implements ProxyServer {
         listeners.close(listeners.names().stream()
                 .filter(name -> !staying.contains(name))
                 .toList());
-        opening.forEach((listener, handle) -> {
-            if (refusesClients) {
-                return;
-            }
-            SpecProblem problem = listeners.open(listener, handle);
-            if (problem != null) {
-                problems.add(problem);
-            }
-        });
+        if (!refusesClients) {
+            problems.addAll(listeners.open(opening));
+        }
         problems.addAll(listeners.serveHttp3(wanted.tls().http3()));
         listenerCounters.keySet().retainAll(listeners.names());
         boundAddresses = listeners.addresses();
@@ -291,15 +287,15 @@ public final class ProxyEngine implements ProxyServer {
     private ListenerHandle newHandle(ListenerSpec spec) {
         return new ListenerHandle(
                 spec.name(),
-                spec.address().getPort(),
+                spec.port(),
                 listenerCounters.computeIfAbsent(
                         spec.name(), n -> new ListenerCounters(n, loops.loops().size())),
                 spec.forParents().orElse(null));
     }
 
-    private static boolean sameSocket(ListenerSpec wanted, ListenerSpec open) {
+    private static boolean samePort(ListenerSpec wanted, ListenerSpec open) {
         return open.getClass() == wanted.getClass()
-                && open.address().equals(wanted.address())
+                && open.port() == wanted.port()
                 && open.forParents().equals(wanted.forParents());
     }
 
@@ -446,6 +442,13 @@ public final class ProxyEngine implements ProxyServer {
     @Override
     public Map<String, InetSocketAddress> boundListeners() {
         return boundAddresses;
+    }
+
+    /** Returns the addresses of all sockets that listen, including those for HTTP/3. */
+    public synchronized Set<ListenAddress> openAddresses() {
+        Set<ListenAddress> open = new HashSet<>();
+        listeners.forEachOpen((address, sockets) -> open.add(address));
+        return open;
     }
 
     /** Returns the budget that limits and tracks the memory used by connections. */

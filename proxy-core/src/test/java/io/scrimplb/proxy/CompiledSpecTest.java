@@ -368,8 +368,8 @@ final class CompiledSpecTest {
         ManyApplications applications = new ManyApplications(1);
         CompiledSpec compiled = CompiledSpec.empty(1, NO_TLS).next(applications.spec());
         ListenerHandle unknown = new ListenerHandle("other", 0, new ListenerCounters("other", 1));
-        ListenerSpec spec =
-                new HttpListenerSpec("other", compiled.listeners().get(0).address());
+        ListenerSpec spec = new HttpListenerSpec(
+                "other", compiled.listeners().get(0).addresses().get(0));
 
         RouteTable table = compiled.snapshot(Map.of(unknown, spec), ProxyTrust.NONE, Map.of())
                 .routes(unknown);

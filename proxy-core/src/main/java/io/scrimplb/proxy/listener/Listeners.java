@@ -30,9 +30,11 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +44,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,14 +56,31 @@ public final class Listeners {
 
     private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
-    private record Bound(ListenerSpec spec, ListenerHandle handle, BoundPort sockets) {
-        ListenAddress address() {
-            return new ListenAddress(
-                    new InetSocketAddress(
-                            spec.address().getAddress(), sockets.address().getPort()),
-                    sockets instanceof DatagramSockets);
+    /**
+     * An open listener.
+     *
+     * @param sockets its sockets by their address; empty once it has been closed
+     * @param http3 the UDP sockets on which it serves HTTP/3
+     */
+    private record Bound(
+            ListenerSpec spec,
+            ListenerHandle handle,
+            Map<ListenAddress, BoundPort> sockets,
+            Map<ListenAddress, DatagramSockets> http3) {
+        /** Returns the sockets of the first address. */
+        BoundPort first() {
+            return sockets.values().iterator().next();
+        }
+
+        /** Returns one of the spec's addresses with the actual port, which differs if the spec has port 0. */
+        ListenAddress resolve(InetSocketAddress wanted) {
+            int port = sockets.isEmpty() ? wanted.getPort() : first().address().getPort();
+            return new ListenAddress(new InetSocketAddress(wanted.getAddress(), port), spec instanceof UdpListenerSpec);
         }
     }
+
+    /** The sockets of a listener on one address. */
+    private record Port(Bound listener, ListenAddress address, BoundPort sockets) {}
 
     /**
      * How long to wait before closing a port, so that TCP handshakes in progress can finish. This allows for one round
@@ -79,16 +97,13 @@ public final class Listeners {
     private final ClientLimit clients;
     private final Map<String, Bound> bound = new HashMap<>();
 
-    /** The open listeners that are reserved for parent load balancers, by port. */
-    private final Map<Integer, Bound> forParents = new ConcurrentHashMap<>();
+    /** The open ports that are reserved for parent load balancers, by number. */
+    private final Map<Integer, Port> forParents = new ConcurrentHashMap<>();
 
     /** The limits on UDP flows, shared by all UDP listeners. Null until the first one opens. */
     private @Nullable FlowBudget flows;
 
     private int udpPorts;
-
-    /** The HTTP/3 ports. Each key is a listener name followed by the {@link #HTTP3} suffix. */
-    private final Map<String, Bound> http3 = new HashMap<>();
 
     /** Why HTTP/3 is unavailable on this machine. Null unless a check has failed. */
     private @Nullable String http3Missing;
@@ -117,46 +132,86 @@ public final class Listeners {
     }
 
     /**
-     * Opens a listener. If it replaces a listener with the same name, the old one is closed once the new one is open.
+     * Opens new listeners, and brings the addresses of open listeners up to date. Old sockets are closed only after the
+     * new ones are open. A listener with a new handle replaces the listener with the same name, if it can be opened.
      *
-     * @return null on success, or the problem if the address cannot be bound
+     * @return a problem for each address that cannot be bound
      */
-    public @Nullable SpecProblem open(ListenerSpec spec, ListenerHandle handle) {
+    public List<SpecProblem> open(Map<ListenerSpec, ListenerHandle> wanted) {
+        List<SpecProblem> problems = new ArrayList<>();
+        List<Port> stale = new ArrayList<>();
+        wanted.forEach((spec, handle) -> {
+            Bound before = bound.get(spec.name());
+            boolean stays = before != null && before.handle == handle;
+            Bound listener = before != null && stays
+                    ? new Bound(spec, handle, before.sockets, before.http3)
+                    : new Bound(spec, handle, new LinkedHashMap<>(), new LinkedHashMap<>());
+            for (InetSocketAddress address : spec.addresses()) {
+                bind(listener, listener.resolve(address)).ifPresent(problems::add);
+            }
+            if (!listener.sockets.isEmpty()) {
+                bound.put(spec.name(), listener);
+                stale.addAll(
+                        before == null || stays
+                                ? unwanted(listener)
+                                : ports(before).toList());
+            }
+        });
+        retire(stale);
+        return problems;
+    }
+
+    /** Binds an address of a listener, unless it is already bound. */
+    private Optional<SpecProblem> bind(Bound listener, ListenAddress address) {
+        if (listener.sockets.containsKey(address)) {
+            return Optional.empty();
+        }
+        boolean joins = listener.sockets.keySet().stream().anyMatch(address::overlaps) || inherited.overlaps(address);
         BoundPort sockets;
         try {
-            sockets = spec instanceof UdpListenerSpec
-                    ? openUdp(spec.address(), newUdpPort(handle))
-                    : openTcp(spec, handle);
+            sockets = address.udp()
+                    ? openUdp(address, newUdpPort(listener.handle), joins)
+                    : openTcp(address, connections(listener.spec, listener.handle), joins);
         } catch (IOException e) {
-            return bindFailure(
-                    spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), e);
+            return Optional.of(bindFailure(
+                    listener.spec.name(), (address.udp() ? "UDP port " : "port ") + text(address.address()), e));
         }
-        Bound opened = new Bound(spec, handle, sockets);
-        if (handle.forParents()) {
-            forParents.put(spec.address().getPort(), opened);
+        var actual = new ListenAddress(
+                new InetSocketAddress(
+                        address.address().getAddress(), sockets.address().getPort()),
+                address.udp());
+        listener.sockets.put(actual, sockets);
+        if (listener.handle.forParents()) {
+            forParents.put(listener.spec.port(), new Port(listener, actual, sockets));
         }
-        Bound before = bound.put(spec.name(), opened);
-        if (before != null) {
-            retire(List.of(before));
-        }
-        log.info("listening on {} for {}", text(sockets.address()), kind(spec));
-        return null;
+        log.info("listening on {} for {}", text(sockets.address()), kind(listener.spec));
+        return Optional.empty();
     }
 
-    private ListeningSockets openTcp(ListenerSpec spec, ListenerHandle handle) throws IOException {
-        List<Integer> descriptors = inherited.take(ListenAddress.tcp(spec.address()));
+    /** Returns the ports that a listener no longer needs. They stay while the wildcard that includes them cannot be bound. */
+    private static List<Port> unwanted(Bound listener) {
+        List<ListenAddress> wanted =
+                listener.spec.addresses().stream().map(listener::resolve).toList();
+        return wanted.stream().anyMatch(address -> address.isWildcard() && !listener.sockets.containsKey(address))
+                ? List.of()
+                : ports(listener).filter(port -> !wanted.contains(port.address)).toList();
+    }
+
+    private ListeningSockets openTcp(ListenAddress address, Function<Loop, ChannelHandler> connections, boolean joins)
+            throws IOException {
+        List<Integer> descriptors = inherited.take(address);
         if (held && !descriptors.isEmpty()) {
-            return ListeningSockets.inherit(loops, spec.address(), descriptors, connections(spec, handle), accepting());
+            return ListeningSockets.inherit(loops, address.address(), descriptors, connections, accepting());
         }
         OptionalInt opened = descriptors.isEmpty() ? OptionalInt.empty() : OptionalInt.of(descriptors.get(0));
-        return ListeningSockets.bind(loops, spec.address(), connections(spec, handle), accepting(), opened);
+        return ListeningSockets.bind(loops, address.address(), connections, accepting(), opened, joins);
     }
 
-    private DatagramSockets openUdp(InetSocketAddress address, DatagramService service) throws IOException {
-        List<Integer> descriptors = inherited.take(ListenAddress.udp(address));
+    private DatagramSockets openUdp(ListenAddress address, DatagramService service, boolean joins) throws IOException {
+        List<Integer> descriptors = inherited.take(address);
         DatagramSockets sockets = descriptors.isEmpty()
-                ? DatagramSockets.bind(loops.api(), address, service)
-                : DatagramSockets.inherit(address, descriptors, service);
+                ? DatagramSockets.bind(loops.api(), address.address(), service, joins)
+                : DatagramSockets.inherit(address.address(), descriptors, service);
         if (accepting() && !datagramsHeld) {
             sockets.accept();
         }
@@ -178,52 +233,81 @@ public final class Listeners {
      * @return a problem for each port that cannot be bound, or a single problem if this machine does not support HTTP/3
      */
     public List<SpecProblem> serveHttp3(boolean on) {
-        closeHttp3(open -> !on);
         List<SpecProblem> problems = new ArrayList<>();
-        for (Bound tcp : bound.values()) {
-            String name = tcp.spec.name() + HTTP3;
-            if (on
-                    && tcp.spec instanceof HttpListenerSpec http
-                    && http.tls()
-                    && !tcp.handle.forParents()
-                    && !http3.containsKey(name)) {
+        for (Bound listener : bound.values()) {
+            boolean wanted =
+                    on && listener.spec instanceof HttpListenerSpec http && http.tls() && !listener.handle.forParents();
+            if (wanted && listener.http3.isEmpty()) {
                 http3Missing = http3Missing == null ? Http3Port.missing() : http3Missing;
                 if (http3Missing != null) {
                     return List.of(new SpecProblem(
                             SpecProblem.Kind.LISTENER,
-                            name,
+                            listener.spec.name() + HTTP3,
                             "HTTP/3 is not available here, so clients use TCP: " + http3Missing,
                             SpecProblem.Reason.HTTP3_UNAVAILABLE));
                 }
-                InetSocketAddress address = tcp.address().address();
-                try {
-                    http3.put(
-                            name,
-                            new Bound(
-                                    http,
-                                    tcp.handle,
-                                    openUdp(address, QuicAdmission.port(resources, clients, context, tcp.handle))));
-                    tcp.handle.setHttp3(true);
-                    log.info("listening on {}/udp for HTTP/3", text(address));
-                } catch (IOException e) {
-                    problems.add(bindFailure(name, "UDP port " + text(address) + " for HTTP/3", e));
-                }
             }
+            List<ListenAddress> addresses = wanted
+                    ? ports(listener)
+                            .map(tcp -> ListenAddress.udp(tcp.address.address()))
+                            .toList()
+                    : List.of();
+            problems.addAll(setHttp3Addresses(listener, addresses));
         }
         return problems;
     }
 
-    private void closeHttp3(Predicate<Bound> gone) {
-        Map.copyOf(http3).forEach((name, open) -> {
-            if (gone.test(open)) {
-                http3.remove(name);
-                open.sockets.close();
+    private List<SpecProblem> setHttp3Addresses(Bound listener, List<ListenAddress> wanted) {
+        Map<ListenAddress, DatagramSockets> gone = new HashMap<>(listener.http3);
+        wanted.forEach(gone::remove);
+        listener.http3.keySet().removeAll(gone.keySet());
+        // Two ports on one address would receive each other's datagrams, so the old one ends as it does in a handover.
+        List<DatagramSockets> inTheWay = gone.entrySet().stream()
+                .filter(old -> wanted.stream().anyMatch(old.getKey()::overlaps))
+                .map(Map.Entry::getValue)
+                .toList();
+        awaitRequests(inTheWay);
+        inTheWay.forEach(udp -> udp.service().handOver().discard());
+        gone.values().forEach(DatagramSockets::close);
+
+        List<SpecProblem> problems = new ArrayList<>();
+        for (ListenAddress address : wanted) {
+            if (!listener.http3.containsKey(address)) {
+                String shown = text(address.address());
+                try {
+                    DatagramService service = QuicAdmission.port(resources, clients, context, listener.handle);
+                    listener.http3.put(
+                            address, openUdp(address, service, !inTheWay.isEmpty() || inherited.overlaps(address)));
+                    log.info("listening on {}/udp for HTTP/3", shown);
+                } catch (IOException e) {
+                    problems.add(bindFailure(listener.spec.name() + HTTP3, "UDP port " + shown + " for HTTP/3", e));
+                }
             }
-        });
+        }
+        listener.handle.setHttp3(!listener.http3.isEmpty());
+        return problems;
     }
 
-    private Stream<Bound> all() {
-        return Stream.concat(bound.values().stream(), http3.values().stream());
+    /** Gives the HTTP/3 requests of ports that are about to end a short time to finish. */
+    private static void awaitRequests(Collection<DatagramSockets> ports) {
+        CompletableFuture.allOf(ports.stream()
+                        .map(udp -> udp.service().prepareHandOver())
+                        .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, DATAGRAM_DRAIN_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
+    /** Returns the ports of a listener, without those for HTTP/3. */
+    private static Stream<Port> ports(Bound listener) {
+        return listener.sockets.entrySet().stream().map(open -> new Port(listener, open.getKey(), open.getValue()));
+    }
+
+    private Stream<Port> all() {
+        return bound.values().stream()
+                .flatMap(listener -> Stream.concat(
+                        ports(listener),
+                        listener.http3.entrySet().stream()
+                                .map(open -> new Port(listener, open.getKey(), open.getValue()))));
     }
 
     /**
@@ -238,11 +322,7 @@ public final class Listeners {
                 ports.put(open.address().address(), udp);
             }
         });
-        CompletableFuture.allOf(ports.values().stream()
-                        .map(udp -> udp.service().prepareHandOver())
-                        .toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, DATAGRAM_DRAIN_SECONDS, TimeUnit.SECONDS)
-                .join();
+        awaitRequests(ports.values());
         Map<InetSocketAddress, DatagramState> states = new HashMap<>();
         ports.forEach((address, udp) -> states.put(address, udp.handOver()));
         return states;
@@ -335,18 +415,18 @@ public final class Listeners {
      * for parents. May be called from any thread.
      */
     public Destination fromParent(TunnelTarget target) {
-        Bound open = forParents.get(target.port());
-        if (open == null || target.udp() != (open.spec instanceof UdpListenerSpec)) {
+        Port open = forParents.get(target.port());
+        if (open == null || target.udp() != open.address.udp()) {
             return Destination.NONE;
         }
         if (open.sockets instanceof DatagramSockets udp && udp.service() instanceof UdpPort port) {
             return port.fromParent(udp.address());
         }
         int loop = ThreadLocalRandom.current().nextInt(resources.size());
-        boolean http = open.spec instanceof HttpListenerSpec;
+        boolean http = open.listener.spec instanceof HttpListenerSpec;
         return new Destination.Listener(
                 loops.loops().get(loop),
-                new ConnectionInitializer(resources.get(loop), clients, open.handle, http, true));
+                new ConnectionInitializer(resources.get(loop), clients, open.listener.handle, http, true));
     }
 
     private static String kind(ListenerSpec spec) {
@@ -362,36 +442,32 @@ public final class Listeners {
 
     /** Closes the named listeners. Their existing connections are closed once they have finished their current work. */
     public void close(Collection<String> names) {
-        List<Bound> gone = new ArrayList<>();
-        for (String name : names) {
-            Bound listener = bound.remove(name);
-            if (listener != null) {
-                gone.add(listener);
-            }
-        }
-        if (!gone.isEmpty()) {
-            retire(gone);
-        }
+        retire(names.stream()
+                .map(bound::get)
+                .filter(Objects::nonNull)
+                .flatMap(Listeners::ports)
+                .toList());
     }
 
     /** Closes all listeners. Existing connections are closed once they have finished their current work. */
     public void drain() {
-        List<Bound> all = List.copyOf(bound.values());
-        bound.clear();
-        retire(all);
+        close(names());
+        loops.forEachSweepable(Sweepable::drain);
     }
 
     /** Closes all listening sockets at once, without waiting for TCP handshakes in progress. */
     public void abort() {
-        bound.values().forEach(this::closeSockets);
-        bound.clear();
+        bound.values().stream().flatMap(Listeners::ports).toList().forEach(this::closeSockets);
     }
 
-    /** Closes several listeners together, so that the wait for pending TCP handshakes happens only once. */
-    private void retire(List<Bound> gone) {
+    /** Closes several ports together, so that the wait for pending TCP handshakes happens only once. */
+    private void retire(List<Port> gone) {
+        if (gone.isEmpty()) {
+            return;
+        }
         boolean waits = false;
-        for (Bound listener : gone) {
-            waits |= listener.sockets.refuseNew();
+        for (Port port : gone) {
+            waits |= port.sockets.refuseNew();
         }
         if (waits) {
             LockSupport.parkNanos(HANDSHAKE_NANOS);
@@ -401,15 +477,18 @@ public final class Listeners {
         loops.forEachSweepable(Sweepable::drain);
     }
 
-    private void closeSockets(Bound gone) {
-        forParents.remove(gone.spec.address().getPort(), gone);
-        gone.handle.retire(loops.nanoTime());
-        closeHttp3(open -> open.handle == gone.handle);
+    /** Closes a port, and its listener if that was the last one. */
+    private void closeSockets(Port gone) {
+        Bound listener = gone.listener;
+        listener.sockets.remove(gone.address);
+        forParents.computeIfPresent(listener.spec.port(), (number, open) -> open.sockets == gone.sockets ? null : open);
+        if (listener.sockets.isEmpty()) {
+            bound.remove(listener.spec.name(), listener);
+            listener.handle.retire(loops.nanoTime());
+            listener.http3.values().forEach(DatagramSockets::close);
+        }
         gone.sockets.close();
-        log.info(
-                "no longer listening on {}{}",
-                text(gone.sockets.address()),
-                gone.address().udp() ? "/udp" : "");
+        log.info("no longer listening on {}{}", text(gone.sockets.address()), gone.address.udp() ? "/udp" : "");
     }
 
     /** The spec of an open listener, or null. */
@@ -427,11 +506,13 @@ public final class Listeners {
         return List.copyOf(bound.keySet());
     }
 
-    /** The bound address of each listener, by name. */
+    /** The first bound address of each listener, by name. */
     public Map<String, InetSocketAddress> addresses() {
         Map<String, InetSocketAddress> addresses = new HashMap<>();
-        bound.forEach((name, open) -> addresses.put(name, open.sockets.address()));
-        http3.forEach((name, open) -> addresses.put(name, open.sockets.address()));
+        bound.forEach((name, open) -> {
+            addresses.put(name, open.first().address());
+            open.http3.values().stream().findFirst().ifPresent(udp -> addresses.put(name + HTTP3, udp.address()));
+        });
         return Map.copyOf(addresses);
     }
 

@@ -50,8 +50,7 @@ public final class CompiledListener {
             all.add(new AcmeChallengeFilter(certificates));
         }
         spec.redirectPort()
-                .ifPresent(port ->
-                        all.add(new HttpsRedirectFilter(spec.address().getPort(), port, spec.redirectsUnrouted())));
+                .ifPresent(port -> all.add(new HttpsRedirectFilter(spec.port(), port, spec.redirectsUnrouted())));
         return all;
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.spec;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -15,12 +16,16 @@ import java.util.OptionalInt;
  */
 public record HttpListenerSpec(
         String name,
-        InetSocketAddress address,
+        List<InetSocketAddress> addresses,
         boolean tls,
         OptionalInt redirectPort,
         boolean redirectsUnrouted,
         Optional<String> forParents)
         implements ListenerSpec {
+
+    public HttpListenerSpec {
+        addresses = List.copyOf(addresses);
+    }
 
     /** Creates a listener whose redirect, if it has one, applies to all requests without a plain route. */
     public HttpListenerSpec(
@@ -29,7 +34,7 @@ public record HttpListenerSpec(
             boolean tls,
             OptionalInt redirectPort,
             Optional<String> forParents) {
-        this(name, address, tls, redirectPort, true, forParents);
+        this(name, List.of(address), tls, redirectPort, true, forParents);
     }
 
     /** Creates a listener for ordinary clients, as opposed to parent load balancers. */

@@ -1,9 +1,10 @@
 package io.scrimplb.proxy.spec;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 
-/** A listening socket and how to treat its connections. */
+/** A listening port and how to treat its connections. */
 public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec, UdpListenerSpec {
     /**
      * Returns the name, which identifies the listener across spec changes and is used as the {@code listener} metric
@@ -12,10 +13,14 @@ public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec, 
     String name();
 
     /**
-     * Returns the address to bind. If its port is 0, the operating system picks a free port, which then appears in the
-     * status.
+     * Returns the addresses to bind: at least one, and all with the same port. If that port is 0, the operating system
+     * picks a free port, which then appears in the status.
      */
-    InetSocketAddress address();
+    List<InetSocketAddress> addresses();
+
+    default int port() {
+        return addresses().get(0).getPort();
+    }
 
     /**
      * A listener for parent load balancers serves a single application version. Returns that version, or empty if this

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.spec.SpecProblem.Kind;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -119,20 +120,30 @@ public final class SpecValidator {
         Set<InetSocketAddress> udpAddresses = new HashSet<>();
         for (ListenerSpec listener : wanted) {
             Set<InetSocketAddress> addresses = listener instanceof UdpListenerSpec ? udpAddresses : tcpAddresses;
+            Optional<InetSocketAddress> unresolved = listener.addresses().stream()
+                    .filter(InetSocketAddress::isUnresolved)
+                    .findFirst();
             String fault = null;
             if (listener.name().isEmpty() || kept.containsKey(listener.name())) {
                 fault = "must have a unique listener name";
-            } else if (listener.address().isUnresolved()) {
-                fault = "address " + listener.address() + " is not resolved";
+            } else if (listener.addresses().stream()
+                            .map(InetSocketAddress::getPort)
+                            .distinct()
+                            .count()
+                    != 1) {
+                fault = "must have at least one address, and the same port on all of them";
+            } else if (unresolved.isPresent()) {
+                fault = "address " + unresolved.get() + " is not resolved";
             } else if (listener instanceof TcpListenerSpec tcp && !upstreams.contains(tcp.upstream())) {
                 fault = "refers to the unknown upstream " + tcp.upstream();
             } else if (listener instanceof UdpListenerSpec udp && !upstreams.contains(udp.upstream())) {
                 fault = "refers to the unknown upstream " + udp.upstream();
-            } else if (listener.address().getPort() != 0 && !addresses.add(listener.address())) {
+            } else if (listener.port() != 0 && !Collections.disjoint(addresses, listener.addresses())) {
                 fault = "has the address of another listener";
             }
             if (fault == null) {
                 kept.put(listener.name(), listener);
+                addresses.addAll(listener.addresses());
             } else {
                 problems.add(new SpecProblem(Kind.LISTENER, listener.name(), fault));
             }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.spec;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -9,8 +10,18 @@ import java.util.Optional;
  *
  * @param upstream name of the {@link UpstreamSpec}
  */
-public record UdpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents)
+public record UdpListenerSpec(
+        String name, List<InetSocketAddress> addresses, String upstream, Optional<String> forParents)
         implements ListenerSpec {
+    public UdpListenerSpec {
+        addresses = List.copyOf(addresses);
+    }
+
+    /** Creates a listener with one address. */
+    public UdpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents) {
+        this(name, List.of(address), upstream, forParents);
+    }
+
     /** Creates a listener for ordinary clients, as opposed to parent load balancers. */
     public UdpListenerSpec(String name, InetSocketAddress address, String upstream) {
         this(name, address, upstream, Optional.empty());

@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.UncheckedIOException;
@@ -22,12 +25,19 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What happens to listeners when a spec is applied, and how faults in a spec are reported. */
 class ListenerTest {
@@ -123,6 +133,48 @@ class ListenerTest {
         assertThat(answer(SpecBuilder.WEB, "a.test")).isEqualTo("a");
         await().untilAsserted(() ->
                 assertThatThrownBy(() -> RawClient.connect(before).close()).isInstanceOf(UncheckedIOException.class));
+    }
+
+    private SpecBuilder on(int port, String... addresses) {
+        var all = Stream.of(addresses)
+                .map(address -> new InetSocketAddress(address, port))
+                .toList();
+        return SpecBuilder.bare()
+                .listener(
+                        new HttpListenerSpec(SpecBuilder.WEB, all, false, OptionalInt.empty(), true, Optional.empty()))
+                .upstream("a", a.address())
+                .route("*", "/", "a");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO", "NIO"})
+    void aConnectionSurvivesTheMoveBetweenAllAddressesAndOne(Transport transport) throws Exception {
+        proxy.on(transport).loops(1).start(on(0, "0.0.0.0"));
+        var loopback = new InetSocketAddress("127.0.0.1", proxy.web().getPort());
+        try (RawClient kept = RawClient.connect(loopback)) {
+            for (String address : List.of("127.0.0.1", "0.0.0.0")) {
+                assertThat(kept.get("a.test", "/").text()).isEqualTo("a");
+                proxy.swap(on(0, address));
+                assertThat(proxy.server().openAddresses())
+                        .containsExactly(ListenAddress.tcp(new InetSocketAddress(address, loopback.getPort())));
+            }
+            assertThat(kept.get("a.test", "/").text()).isEqualTo("a");
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anAddressKeepsServingUntilTheWildcardCanBeBound() throws Exception {
+        int port = RefusingAddress.portForLater();
+        proxy.start(on(port, "127.0.0.1"));
+        try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName("127.0.0.2"))) {
+            assertThat(proxy.server().apply(on(taken.getLocalPort(), "0.0.0.0").build()))
+                    .extracting(SpecProblem::reason)
+                    .containsExactly(SpecProblem.Reason.PORT_IN_USE);
+            assertThat(answer(SpecBuilder.WEB, "a.test")).isEqualTo("a");
+        }
+        proxy.swap(on(port, "0.0.0.0"));
+        assertThat(proxy.server().openAddresses()).singleElement().matches(ListenAddress::isWildcard);
     }
 
     @Test

@@ -262,7 +262,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         for (ListenerSpec listener : spec.listeners()) {
             listeners.add(
                     listener instanceof HttpListenerSpec http
-                            ? new HttpListenerSpec(http.name(), http.address(), true, http.redirectPort())
+                            ? new HttpListenerSpec(
+                                    http.name(), http.addresses(), true, http.redirectPort(), true, Optional.empty())
                             : listener);
         }
         List<SpecProblem> problems = server().apply(new ProxySpec(

@@ -31,6 +31,7 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.UdpEndpoint;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
@@ -52,6 +53,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -157,6 +160,34 @@ final class QuicTest {
 
     private void awaitActive(int exchanges) {
         await().until(() -> proxy.server().activeExchanges() == exchanges);
+    }
+
+    private SpecBuilder specOn(List<String> addresses) {
+        var sockets = addresses.stream()
+                .map(address -> new InetSocketAddress(address, 0))
+                .toList();
+        return SpecBuilder.bare()
+                .listener(new HttpListenerSpec(SECURE, sockets, true, OptionalInt.empty(), true, Optional.empty()))
+                .upstream("app", app.address())
+                .route(SECURE, HOST, "/", "app")
+                .tls(new TlsSpec(List.of(OF_HOST), List.of(), List.of(), true, true));
+    }
+
+    @Test
+    void eachAddressOfAListenerServesHttp3AndKeepsItsConnectionsWhenAnotherGoes() throws Exception {
+        String stays = UdpEndpoint.ownHost();
+        String goes = stays + "0";
+        proxy.start(specOn(List.of(goes, stays)));
+        int port = proxy.address(SECURE).getPort();
+        QuicPeer kept = client(new InetSocketAddress(stays, port));
+        assertThat(client(new InetSocketAddress(goes, port)).get(HOST, "/").status())
+                .isEqualTo(200);
+
+        proxy.swap(specOn(List.of(stays)));
+        assertThat(kept.get(HOST, "/").status()).isEqualTo(200);
+        assertThat(proxy.server().openAddresses())
+                .extracting(open -> open.address().getAddress().getHostAddress())
+                .containsExactly(stays, stays);
     }
 
     /** The packet with the end of the response is lost, and the acknowledgement of the whole body arrives only afterwards. */

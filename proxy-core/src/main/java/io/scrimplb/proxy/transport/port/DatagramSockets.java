@@ -11,9 +11,7 @@ import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.epoll.EpollDatagramChannelConfig;
 import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
-import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.unix.UnixChannel;
-import io.netty.channel.unix.UnixChannelOption;
 import io.netty.util.concurrent.Future;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -24,7 +22,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.net.StandardSocketOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,17 +85,21 @@ public final class DatagramSockets implements BoundPort {
     /**
      * Binds a port. Datagrams wait in the kernel until {@link #accept}.
      *
+     * @param joins whether our own sockets are already bound to an {@linkplain ListenAddress#overlaps overlapping} address
      * @throws IOException if the address cannot be bound
      */
-    public static DatagramSockets bind(SocketApi api, InetSocketAddress wanted, DatagramService service)
+    public static DatagramSockets bind(SocketApi api, InetSocketAddress wanted, DatagramService service, boolean joins)
             throws IOException {
         DatagramSockets port = new DatagramSockets(api, wanted, service);
         try {
             Socket first = port.add(wanted.getAddress(), api.newDatagram());
+            if (joins) {
+                ListeningSockets.sharePort(first.channel());
+            }
             ListeningSockets.await(port.open(first, wanted));
             port.address = new InetSocketAddress(
                     wanted.getAddress(), first.channel().localAddress().getPort());
-            port.allowOthers(first.channel());
+            ListeningSockets.sharePort(first.channel());
         } catch (IOException | ChannelException e) {
             port.closeSockets();
             throw e instanceof IOException known ? known : new IOException(ListeningSockets.reason(e), e);
@@ -183,7 +184,7 @@ public final class DatagramSockets implements BoundPort {
         try {
             for (int i = byAddress.getOrDefault(local, List.of()).size(); i < wanted; i++) {
                 Socket socket = add(local, api.newDatagram());
-                allowOthers(socket.channel());
+                ListeningSockets.sharePort(socket.channel());
                 binding.add(open(socket, new InetSocketAddress(local, address.getPort()))
                         .addListener(bound -> {
                             if (!bound.isSuccess()) {
@@ -212,15 +213,6 @@ public final class DatagramSockets implements BoundPort {
         });
     }
 
-    private void allowOthers(Channel channel) {
-        channel.config()
-                .setOption(
-                        api == SocketApi.NIO
-                                ? NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT)
-                                : UnixChannelOption.SO_REUSEPORT,
-                        true);
-    }
-
     /**
      * Configures a socket, registers it with its event loop and binds it.
      *
@@ -231,6 +223,9 @@ public final class DatagramSockets implements BoundPort {
         channel.config().setAutoRead(false);
         channel.config().setReceiveBufferSize(KERNEL_BUFFER_BYTES).setSendBufferSize(KERNEL_BUFFER_BYTES);
         EventLoops.limitBuffers(channel);
+        if (local != null) {
+            ListeningSockets.allowLateAddress(channel, address);
+        }
         ChannelPromise done = new DefaultChannelPromise(channel, socket.loop().executor());
         done.addListener(opened -> channel.config().setAutoRead(reading && opened.isSuccess()));
         boolean forAll =

@@ -36,6 +36,11 @@ public final class InheritedSockets implements AutoCloseable {
         return taken == null ? List.of() : taken;
     }
 
+    /** Returns whether a socket that has not been taken {@linkplain ListenAddress#overlaps overlaps} an address. */
+    public boolean overlaps(ListenAddress address) {
+        return descriptors.keySet().stream().anyMatch(address::overlaps);
+    }
+
     /**
      * Closes all inherited descriptors that were never taken. The previous process has its own copies, which stay open.
      */

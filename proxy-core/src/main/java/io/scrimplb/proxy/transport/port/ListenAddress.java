@@ -15,4 +15,17 @@ public record ListenAddress(InetSocketAddress address, boolean udp) {
     public static ListenAddress udp(InetSocketAddress address) {
         return new ListenAddress(address, true);
     }
+
+    /** Returns whether this is the wildcard address, which stands for all addresses of the machine. */
+    public boolean isWildcard() {
+        return address.getAddress().isAnyLocalAddress();
+    }
+
+    /** Returns whether the two differ only in their IP address, and one of them includes the other. */
+    public boolean overlaps(ListenAddress other) {
+        return !equals(other)
+                && udp == other.udp
+                && address.getPort() == other.address.getPort()
+                && (isWildcard() || other.isWildcard());
+    }
 }

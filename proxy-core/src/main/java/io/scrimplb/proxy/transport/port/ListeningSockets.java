@@ -7,7 +7,9 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.channel.unix.UnixChannelOption;
@@ -20,6 +22,7 @@ import io.scrimplb.proxy.transport.socket.KernelSocket;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -53,7 +56,8 @@ import org.slf4j.LoggerFactory;
  * in use. If two programs try this simultaneously, at most one succeeds, because the kernel checks again when a socket
  * starts listening. The option is then set, and the remaining sockets are bound. A program that does not set the option
  * still cannot bind the port. Neither can a second instance of this program, because it also binds its first socket
- * without the option.
+ * without the option. The exception is a port that moves between the wildcard address and single addresses: its new
+ * sockets join the old ones, so that no connection is refused in between.
  */
 public final class ListeningSockets implements BoundPort {
     /** The accept backlog of each socket. The kernel caps it at net.core.somaxconn. */
@@ -104,7 +108,7 @@ public final class ListeningSockets implements BoundPort {
      */
     public static ListeningSockets bind(
             EventLoops loops, InetSocketAddress wanted, Function<Loop, ChannelHandler> connections) throws IOException {
-        return bind(loops, wanted, connections, true, OptionalInt.empty());
+        return bind(loops, wanted, connections, true, OptionalInt.empty(), false);
     }
 
     /**
@@ -130,39 +134,39 @@ public final class ListeningSockets implements BoundPort {
      *
      * @param accepts false to let connections wait in the kernel until {@link #accept} is called
      * @param opened the result of {@link #listen} for this address, which becomes the first socket
+     * @param joins whether our own sockets already listen on an {@linkplain ListenAddress#overlaps overlapping} address
      */
     public static ListeningSockets bind(
             EventLoops loops,
             InetSocketAddress wanted,
             Function<Loop, ChannelHandler> connections,
             boolean accepts,
-            OptionalInt opened)
+            OptionalInt opened,
+            boolean joins)
             throws IOException {
         int count = loops.api().sharesPorts() ? loops.loops().size() : 1;
         var opener = new Opener(loops, count > 1 ? SHARED_SLACK_DIVISOR : 0, connections, accepts);
         List<Socket> sockets = new ArrayList<>(count);
         Socket first = opened.isPresent()
                 ? opener.open(loops.loops().get(0), new EpollServerSocketChannel(opened.getAsInt()), null)
-                : opener.bindFirst(wanted);
+                : opener.bindFirst(wanted, joins);
         sockets.add(first);
         InetSocketAddress bound = (InetSocketAddress) first.channel().localAddress();
-        if (count > 1) {
-            try {
-                first.channel().config().setOption(UnixChannelOption.SO_REUSEPORT, true);
-                // Bind the other sockets to the first socket's actual port, in case port 0 was requested.
-                InetSocketAddress same = new InetSocketAddress(wanted.getAddress(), bound.getPort());
-                for (Loop loop : loops.loops().subList(1, count)) {
-                    sockets.add(opener.bindOne(loop, same, true));
-                }
-            } catch (IOException | RuntimeException e) {
-                // Continue with fewer sockets. All loops still get connections, but the load is spread less evenly.
-                log.warn(
-                        "only {} of {} sockets could listen on {}: {}",
-                        sockets.size(),
-                        count,
-                        Endpoint.label(bound),
-                        e.getMessage());
+        try {
+            sharePort(first.channel());
+            // Bind the other sockets to the first socket's actual port, in case port 0 was requested.
+            InetSocketAddress same = new InetSocketAddress(wanted.getAddress(), bound.getPort());
+            for (Loop loop : loops.loops().subList(1, count)) {
+                sockets.add(opener.bindOne(loop, same, true));
             }
+        } catch (IOException | RuntimeException e) {
+            // Continue with fewer sockets. All loops still get connections, but the load is spread less evenly.
+            log.warn(
+                    "only {} of {} sockets could listen on {}: {}",
+                    sockets.size(),
+                    count,
+                    Endpoint.label(bound),
+                    e.getMessage());
         }
         return new ListeningSockets(loops, bound, sockets);
     }
@@ -210,10 +214,10 @@ public final class ListeningSockets implements BoundPort {
          * Binds the first socket, retrying briefly if the port is in use. With NIO, a socket that was just closed holds its
          * port until the selector runs again.
          */
-        Socket bindFirst(InetSocketAddress wanted) throws IOException {
+        Socket bindFirst(InetSocketAddress wanted, boolean joins) throws IOException {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return bindOne(loops.loops().get(0), wanted, false);
+                    return bindOne(loops.loops().get(0), wanted, joins);
                 } catch (IOException e) {
                     if (!ConnectFailures.mayBePortInUse(e) || attempt == CLAIM_ATTEMPTS) {
                         throw e;
@@ -231,8 +235,9 @@ public final class ListeningSockets implements BoundPort {
                 // Allow binding even if connections from before a restart are still in TIME_WAIT.
                 channel.config().setOption(ChannelOption.SO_REUSEADDR, true);
                 if (joins) {
-                    channel.config().setOption(UnixChannelOption.SO_REUSEPORT, true);
+                    sharePort(channel);
                 }
+                allowLateAddress(channel, address);
             } catch (ChannelException e) {
                 // The socket could not be created, typically because the process has run out of file descriptors.
                 throw new IOException(reason(e), e);
@@ -266,6 +271,30 @@ public final class ListeningSockets implements BoundPort {
                     channel.unsafe().closeForcibly();
                 }
                 throw e instanceof IOException known ? known : new IOException(reason(e), e);
+            }
+        }
+    }
+
+    /** Lets further sockets bind the port of this TCP or UDP socket. */
+    static void sharePort(Channel channel) {
+        channel.config()
+                .setOption(
+                        channel instanceof UnixChannel
+                                ? UnixChannelOption.SO_REUSEPORT
+                                : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT),
+                        true);
+    }
+
+    /**
+     * Lets a TCP or UDP socket bind an address that the machine does not have yet (IP_FREEBIND). The socket then serves
+     * from the moment that the address appears. Without that option, as with NIO, binding fails and must be retried.
+     */
+    static void allowLateAddress(Channel channel, InetSocketAddress address) {
+        if (channel instanceof UnixChannel && !address.getAddress().isAnyLocalAddress()) {
+            try {
+                channel.config().setOption(EpollChannelOption.IP_FREEBIND, true);
+            } catch (ChannelException e) {
+                log.debug("cannot bind {} before the machine has that address: {}", address, reason(e));
             }
         }
     }

@@ -60,7 +60,7 @@ class DatagramSocketsTest {
     private void bind(SocketApi api) throws IOException {
         Assumptions.assumeTrue(api.missing() == null, api + " is not available");
         loops = EventLoops.start(List.of(api), 2);
-        port = DatagramSockets.bind(api, new InetSocketAddress(0), new Echo());
+        port = DatagramSockets.bind(api, new InetSocketAddress(0), new Echo(), false);
         port.accept();
     }
 
@@ -110,9 +110,10 @@ class DatagramSocketsTest {
         InetSocketAddress taken = port.address();
         assertThat(answerFrom("127.0.0.1").getHostAddress()).isEqualTo("127.0.0.1");
 
-        assertThatThrownBy(() -> DatagramSockets.bind(api, taken, new Echo())).hasMessageContaining("in use");
+        assertThatThrownBy(() -> DatagramSockets.bind(api, taken, new Echo(), false))
+                .hasMessageContaining("in use");
 
         port.close();
-        port = DatagramSockets.bind(api, taken, new Echo());
+        port = DatagramSockets.bind(api, taken, new Echo(), false);
     }
 }

@@ -80,7 +80,7 @@ class ListeningSocketsTest {
                 ctx.close();
             }
         };
-        return ListeningSockets.bind(loops, address, handlers, accepts, OptionalInt.empty());
+        return ListeningSockets.bind(loops, address, handlers, accepts, OptionalInt.empty(), false);
     }
 
     private List<Socket> connect(InetSocketAddress to, int count) throws IOException {

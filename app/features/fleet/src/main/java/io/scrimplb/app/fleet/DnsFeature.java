@@ -14,6 +14,7 @@ import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.roles.balancer.ListenAddresses;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;
@@ -38,6 +39,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
 
     private final LoadBalancerConfig config;
     private final DnsConfig dns;
+    private final Supplier<ListenAddresses> listen;
     private final Supplier<Membership> cluster;
     private final Peers peers;
     private final BooleanSupplier ready;
@@ -49,12 +51,14 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private volatile long cachedUntilNanos = System.nanoTime();
 
     /**
+     * @param listen supplies the listen addresses, which a reload may change
      * @param cluster supplies the cluster membership; not needed until this feature starts
      * @param ready reports whether this load balancer can serve clients
      * @param replacing whether this load balancer is taking over from another one
      */
     public DnsFeature(
             LoadBalancerConfig config,
+            Supplier<ListenAddresses> listen,
             Supplier<Membership> cluster,
             Peers peers,
             BooleanSupplier ready,
@@ -62,6 +66,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
             boolean replacing) {
         this.config = config;
         this.dns = DnsConfig.of(config);
+        this.listen = listen;
         this.cluster = cluster;
         this.peers = peers;
         this.ready = ready;
@@ -116,16 +121,22 @@ public final class DnsFeature implements Feature, OwnNameServers {
 
     private synchronized void activate() {
         if (running && service == null) {
-            service = new DnsService(dns, virtualAddresses(), cluster.get(), peers, ready, metrics);
+            service = new DnsService(
+                    dns,
+                    virtualAddresses(),
+                    own -> listen.get().reachableAt(own),
+                    cluster.get(),
+                    peers,
+                    ready,
+                    metrics);
             service.start(replacing);
         }
     }
 
     private List<InetAddress> virtualAddresses() {
-        return config.section(VirtualIpConfig.class).stream()
-                .flatMap(shared -> shared.addresses().stream())
-                .map(VirtualIpConfig.Address::ip)
-                .toList();
+        return config.section(VirtualIpConfig.class)
+                .map(VirtualIpConfig::virtualAddresses)
+                .orElse(List.of());
     }
 
     /**

@@ -100,6 +100,7 @@ public final class FleetModule implements FeatureModule {
     private static DnsFeature addDns(BalancerCore balancer) {
         var dns = new DnsFeature(
                 balancer.settings(),
+                balancer.config()::listenAddresses,
                 balancer.cluster()::joined,
                 balancer.peers(),
                 balancer::isReady,

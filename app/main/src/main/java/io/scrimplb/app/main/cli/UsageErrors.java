@@ -23,6 +23,7 @@ final class UsageErrors implements IParameterExceptionHandler {
      */
     private static final String ADVICE = """
             --cert --certificate --key --tls: name "certificates" in the configuration file
+            --bind --listen --bind-address --listen-address: in the configuration file, set "listen-address" for the ports that clients use, or "bind-address" for the cluster port
             --strip-prefix --rewrite: use 'scrimp add NAME --strip-prefix', or the filter "rewrite" with 'scrimp edit NAME'
             --spa --fallback: use 'scrimp add NAME --spa'
             --auth --basic-auth --password: use 'scrimp add NAME --password USER'

@@ -2,6 +2,7 @@ package io.scrimplb.app.main.runtime;
 
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.main.warmup.WarmUp;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Version;
@@ -17,6 +18,7 @@ import io.scrimplb.app.platform.process.handover.SuccessorProcess;
 import io.scrimplb.app.platform.process.jvm.CompilerPriority;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.roles.balancer.ListenAddresses;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.io.Backoff;
@@ -27,6 +29,7 @@ import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -140,8 +143,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 config,
                 config.onlyOrchestrator()
                         ? ListenDefaults.closed()
-                        : ListenDefaults.ofThisMachine(
-                                config.config().loadBalancer().tls(), ports),
+                        : ListenDefaults.ofThisMachine(config.config().loadBalancer(), ports),
                 handedOver,
                 replacing,
                 // A process that replaces another has already warmed up.
@@ -199,6 +201,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throws StartException, HandoverException {
         LoadBalancer next;
         try {
+            checkNewAddresses(config, handedOver.sockets().keySet());
             next = start(config, handedOver, true);
         } catch (StartException | RuntimeException | Error e) {
             before.abort(String.valueOf(e.getMessage()));
@@ -234,6 +237,23 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             next.drain();
             next.close();
             throw e;
+        }
+    }
+
+    /**
+     * Aborts the handover if an address that the old process does not know cannot be bound. It also has sockets on the
+     * addresses for which it is waiting.
+     */
+    private static void checkNewAddresses(LoadedConfig config, Set<ListenAddress> open) throws StartException {
+        // A wildcard may be that of a port for parent load balancers, and says nothing about the other ports.
+        List<InetAddress> before = open.stream()
+                .filter(socket -> !socket.isWildcard())
+                .map(socket -> socket.address().getAddress())
+                .toList();
+        Optional<Problem> obstacle = new ListenAddresses(config.config().loadBalancer())
+                .obstacleToChange(ListenDefaults.wildcard(), before, open);
+        if (obstacle.isPresent() && !config.onlyOrchestrator()) {
+            throw failure(obstacle.get().details());
         }
     }
 

@@ -4,6 +4,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
 /** Suggests the most likely correction for a misspelt word. */
 public final class Suggestion {
@@ -56,7 +58,24 @@ public final class Suggestion {
             scheme proto: protocol=https
             """;
 
+    /** Keys that may mean either the address for clients or that of the cluster port. */
+    private static final Pattern ADDRESS_KEY = Pattern.compile(
+            "(default-)?(bind|listen)(-?(ips?|hosts?|to|on|addrs?|addresses))?|(ip-)?address(es)?|ip|host|interface");
+
     private Suggestion() {}
+
+    /**
+     * Returns advice for an unknown top-level key that seems to name an address to listen on. Suggesting only the most
+     * similar key could leave the sites on a public address.
+     *
+     * @param spelling writes the name of a key as the user would
+     */
+    public static Optional<String> addressAdvice(String key, UnaryOperator<String> spelling) {
+        return ADDRESS_KEY.matcher(fold(key)).matches()
+                ? Optional.of("use " + spelling.apply("listen-address") + " for the ports that clients use, or "
+                        + spelling.apply("bind-address") + " for the cluster port")
+                : Optional.empty();
+    }
 
     /**
      * Returns advice for an unknown key that is not simply misspelt.
@@ -67,6 +86,10 @@ public final class Suggestion {
         String[] path = key.split("\\.", -1);
         if (path.length == 2 && known.contains(path[0]) && path[1].matches("[a-z-]{1,40}")) {
             return Optional.of("write it as in " + syntax.format(path[0], "{" + path[1] + ": VALUE}"));
+        }
+        Optional<String> ofAddress = addressAdvice(key, name -> '"' + name + '"');
+        if (ofAddress.isPresent() && known.contains("listen-address")) {
+            return ofAddress;
         }
         return SYNONYMS.lines()
                 .flatMap(line -> advice(key.toLowerCase(Locale.ROOT), line).stream())

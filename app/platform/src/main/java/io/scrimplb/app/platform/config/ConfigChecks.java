@@ -10,9 +10,11 @@ import io.scrimplb.app.platform.config.ConfigSection.Place;
 import io.scrimplb.app.platform.config.application.ApplicationChecks;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -150,8 +152,30 @@ public final class ConfigChecks {
         schema.presentSections(place, root).forEach((section, values) -> section.check(values, root, problems));
     }
 
+    private static Optional<String> listenAddressFault(List<InetAddress> addresses) {
+        if (addresses.isEmpty()) {
+            return Optional.of("is empty; list some addresses, or remove the key to listen on all addresses");
+        }
+        if (addresses.stream().anyMatch(InetAddress::isAnyLocalAddress)
+                && !addresses.stream().allMatch(InetAddress::isAnyLocalAddress)) {
+            return Optional.of(
+                    "0.0.0.0 and :: each stand for all addresses, both IPv4 and IPv6; list only single addresses, or remove the key");
+        }
+        return addresses.stream()
+                .filter(address -> address.isMulticastAddress()
+                        || (address instanceof Inet6Address && address.isLinkLocalAddress()))
+                .findFirst()
+                .map(address -> "clients cannot be served on the multicast or link-local address "
+                        + IpLiteral.toText(address) + "; use another address of this machine");
+    }
+
     private void checkLoadBalancer(Values root, ConfigSchema schema) {
         TlsSchema.check(root, problems);
+        if (root.has(LoadBalancerSchema.LISTEN_ADDRESS)) {
+            root.find(LoadBalancerSchema.LISTEN_ADDRESS)
+                    .flatMap(ConfigChecks::listenAddressFault)
+                    .ifPresent(fault -> problems.add(root, LoadBalancerSchema.LISTEN_ADDRESS, fault));
+        }
         checkSections(Place.CERTIFICATES, root, schema);
         checkSections(Place.LOAD_BALANCER, root, schema);
         if (root.has(LoadBalancerSchema.ALLOWED_LISTEN_PORTS)

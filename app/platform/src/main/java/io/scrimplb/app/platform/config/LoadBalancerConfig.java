@@ -9,6 +9,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.function.UnaryOperator;
  *
  * @param pushPeriod how often the load balancer publishes its address; at least 1 s
  * @param pushJitter the maximum random deviation from {@code pushPeriod}; not negative
+ * @param listenAddresses the addresses on which clients are served, without duplicates; empty for all addresses
  * @param allowedListenPorts the ports that backends may use on this load balancer; empty if not configured
  * @param allowedDomains the domains that backends may use, including wildcards such as {@code *.example.com}. An empty
  *     list allows all domains
@@ -35,6 +37,7 @@ public record LoadBalancerConfig(
         Duration pushPeriod,
         Duration pushJitter,
         TlsConfig tls,
+        List<InetAddress> listenAddresses,
         List<PortRange> allowedListenPorts,
         List<String> allowedDomains,
         ApplicationDefaults defaults,
@@ -46,6 +49,7 @@ public record LoadBalancerConfig(
         Timeouts timeouts,
         List<Record> sections) {
     public LoadBalancerConfig {
+        listenAddresses = List.copyOf(listenAddresses);
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);
         trustedProxies = List.copyOf(trustedProxies);
@@ -59,6 +63,7 @@ public record LoadBalancerConfig(
                 pushPeriod,
                 pushJitter,
                 tls,
+                listenAddresses,
                 allowedListenPorts,
                 allowedDomains,
                 defaults.withOrigins(change),

@@ -18,6 +18,7 @@ import io.scrimplb.app.platform.config.settings.TimeoutSchema;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +49,15 @@ public final class LoadBalancerSchema {
     /** Obsolete keys that are still accepted in old files but have no effect. */
     static final List<Key<String>> IGNORED = List.of(GENERATOR, GENERATOR_TARGET, GENERATOR_STDOUT);
 
+    static final Key<List<InetAddress>> LISTEN_ADDRESS = Key.of(
+            "listen-address",
+            new ListType<>("addresses", NetworkTypes.ADDRESS),
+            "Addresses on which all ports for clients listen, including those of HTTP/3 and of TCP and UDP"
+                    + " applications. The virtual-ip is always included. An address that the machine does not have at the"
+                    + " start is reported, and served when it appears. A reload or 'lb --replace' fails if a new address"
+                    + " cannot be bound, and leaves open TCP connections alone."
+                    + " Default: all IPv4 and IPv6 addresses, which is also what 0.0.0.0 and :: mean."
+                    + " The cluster port uses bind-address, and the name server uses dns.address.");
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
             "allowed-listen-ports",
             new ListType<>("ports and ranges", NetworkTypes.PORT_RANGE),
@@ -175,7 +185,7 @@ public final class LoadBalancerSchema {
     static List<Key<?>> with(List<ConfigSection> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(PUSH_PERIOD, PUSH_JITTER));
         keys.addAll(TlsSchema.keysWith(Place.CERTIFICATES.keysOf(sections)));
-        keys.addAll(List.of(ALLOWED_LISTEN_PORTS, ALLOWED_DOMAINS));
+        keys.addAll(List.of(LISTEN_ADDRESS, ALLOWED_LISTEN_PORTS, ALLOWED_DOMAINS));
         keys.addAll(SettingsSchema.DEFAULTS);
         keys.addAll(List.of(TRANSPORT, TRUSTED_PROXIES, IDENTITY_PROXIES, STATIC_BACKENDS));
         keys.addAll(Place.LOGINS.keysOf(sections));
@@ -202,6 +212,10 @@ public final class LoadBalancerSchema {
                 values.need(PUSH_PERIOD),
                 values.need(PUSH_JITTER),
                 TlsSchema.toConfig(values, sections),
+                values.need(LISTEN_ADDRESS).stream()
+                        .filter(address -> !address.isAnyLocalAddress())
+                        .distinct()
+                        .toList(),
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
                 ConfigOrigins.defaults(values),

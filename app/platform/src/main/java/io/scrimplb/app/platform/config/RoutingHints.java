@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,11 @@ public interface RoutingHints {
      */
     default Optional<TlsConfig.Ordering> certificateOrdering() {
         return Optional.empty();
+    }
+
+    /** Returns the addresses for clients that the feature gives to this machine only at times. */
+    default List<InetAddress> virtualAddresses() {
+        return List.of();
     }
 
     /** Returns the address of the feature's name server. Applications cannot use its port. */

@@ -36,7 +36,8 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. If the machine does not have it yet, as with a VPN during"
+            "Address on which the cluster port listens; for the ports that clients use, see listen-address."
+                    + " If the machine does not have it yet, as with a VPN during"
                     + " the boot, sites are served meanwhile and the port opens when it appears. Default: loopback on a"
                     + " backend, to which nobody connects, and all addresses on a load balancer. But a load balancer that"
                     + " generated its own secret listens only on loopback until you create an invitation or a join token,"

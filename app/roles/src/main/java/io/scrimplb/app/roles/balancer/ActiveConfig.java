@@ -26,6 +26,7 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -45,6 +46,7 @@ import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -60,12 +62,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The current configuration of a load balancer. It combines the local file with the shared documents that operators
  * edit for all load balancers. When either changes, the combined result is passed to the control loop. Thread-safe.
  */
 public final class ActiveConfig implements ConfigurationRules, Feature {
+    private static final Logger log = LoggerFactory.getLogger(ActiveConfig.class);
+
     /** Timeout for the proxy to apply a reloaded configuration. */
     private static final Duration RELOAD_LIMIT = Duration.ofSeconds(10);
 
@@ -95,6 +101,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final Object candidateLock = new Object();
 
     private final ConfigurationWatch watch;
+    private final Problems missingAddresses = new Problems();
 
     /**
      * Completes when the control loop has applied the latest policy. The value is a dummy, to avoid keeping the real
@@ -156,6 +163,17 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         context.addProblems(() -> hasOtherBalancers() ? staticBackends.localHostWarnings() : List.of());
         watch.check();
         context.addCheck(watch::check);
+        if (listen.open()) {
+            context.addProblems(missingAddresses);
+            checkListenAddresses();
+            context.addCheck(this::checkListenAddresses);
+        }
+    }
+
+    private void checkListenAddresses() {
+        Problems.Change change = missingAddresses.set(listenAddresses().missing());
+        change.begun().forEach(problem -> log.warn("{}: {}", problem.subject(), problem.details()));
+        change.ended().forEach(problem -> log.info("resolved: {}", problem.subject()));
     }
 
     private boolean hasOtherBalancers() {
@@ -175,6 +193,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return listen.open()
                 ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
                 : Optional.empty();
+    }
+
+    public ListenAddresses listenAddresses() {
+        return new ListenAddresses(loaded.config().loadBalancer());
     }
 
     /** Returns the effective TLS settings, combined from the file, the {@code defaults/acme} document and the uploads. */
@@ -545,10 +567,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /**
      * Reloads the configuration file, and waits up to {@link #RELOAD_LIMIT} until the proxy uses it.
      *
+     * @param open the sockets on which the proxy listens
      * @param others called with the new configuration if it is valid
      */
-    synchronized Reload reload(Consumer<LoadedConfig> others) {
-        Reload result = watch.reload(this::lostDefaults, fresh -> {
+    synchronized Reload reload(Set<ListenAddress> open, Consumer<LoadedConfig> others) {
+        Reload result = watch.reload(fresh -> unusableAddress(fresh, open).or(() -> lostDefaults(fresh)), fresh -> {
             certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
             loaded = fresh;
             staticApplications();
@@ -560,6 +583,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             whyNotApplied().ifPresent(errors::add);
         }
         return new Reload(result.applied(), errors, result.needRestart());
+    }
+
+    private Optional<Problem> unusableAddress(LoadedConfig fresh, Set<ListenAddress> open) {
+        List<InetAddress> before = listenAddresses().orElse(listen.address());
+        return listen.open()
+                ? new ListenAddresses(fresh.config().loadBalancer()).obstacleToChange(listen.address(), before, open)
+                : Optional.empty();
     }
 
     /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */

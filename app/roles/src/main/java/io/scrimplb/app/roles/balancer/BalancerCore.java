@@ -470,7 +470,8 @@ public final class BalancerCore {
 
     /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
-        Reload result = config.reload(fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
+        Reload result = config.reload(
+                proxy.openAddresses(), fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
         return result.withApplicationFiles(Optional.of(files), config.loaded());
     }

@@ -45,7 +45,7 @@ final class ConfigMapper {
                 tls(tls, listen),
                 consoleDomain);
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
-                listen.address(),
+                new ListenAddresses(config).orElse(listen.address()),
                 config.limitSpec(),
                 config.timeouts().toSpec(),
                 config.trustedProxies().stream().map(AddressRange::toString).toList(),

@@ -11,17 +11,20 @@ import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.PortOwner;
+import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.proxy.transport.socket.SocketApi;
+import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>An application that specifies no port is served on the default port. If the load balancer has certificates, that
  * is the HTTPS port, and the HTTP port redirects to it. Otherwise it is the HTTP port.
  *
- * @param address the bind address of all listeners
+ * @param address the bind address of all listeners, unless {@code listen-address} is set
  * @param port the HTTP port
  * @param httpsPort the HTTPS port
  * @param open whether to listen for clients at all. If true, the default port is opened even if no application uses it
@@ -59,6 +62,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
     private static final int HTTP_PORT = Integer.getInteger(HTTP_PORT_PROPERTY, 80);
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
     private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
+    private static final int MAX_NAMED_ADDRESSES = 3;
 
     /** Creates defaults for a load balancer that serves clients. */
     public ListenDefaults(InetAddress address, int port, int httpsPort) {
@@ -80,30 +84,34 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /**
      * Returns the wildcard address with ports 80 and 443. Falls back to 8080 or 8443, with a warning, if this user may
-     * not bind a port or if {@code port-fallback} is set.
+     * not bind a port or if {@code port-fallback} is set. A port counts as available if it is free on any
+     * of the listen addresses, because the proxy reports and retries the others.
      *
      * @param inherited the ports on which this process is already listening
      * @throws StartException if another program has a port that is needed
      */
-    public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) throws StartException {
+    public static ListenDefaults ofThisMachine(LoadBalancerConfig config, Set<Integer> inherited)
+            throws StartException {
+        TlsConfig tls = config.tls();
         InetAddress everywhere = wildcard();
+        List<InetAddress> addresses = new ListenAddresses(config).orElse(everywhere);
         List<String> obstacles = new ArrayList<>();
         boolean usesHttp = !tls.on() || tls.redirect().way() == TlsConfig.Redirect.Way.DEFAULT;
         // A process that has fallen back can always be replaced.
         if (!tls.portFallback() && !inherited.contains(tls.on() ? UNPRIVILEGED_HTTPS_PORT : UNPRIVILEGED_HTTP_PORT)) {
             if (usesHttp && !inherited.contains(HTTP_PORT) && !inherited.contains(UNPRIVILEGED_HTTP_PORT)) {
-                requireUnused(everywhere, HTTP_PORT);
+                requireUnused(addresses, HTTP_PORT);
             }
             if (tls.on() && !inherited.contains(ListenerTlsPolicy.HTTPS_PORT)) {
-                requireUnused(everywhere, ListenerTlsPolicy.HTTPS_PORT);
+                requireUnused(addresses, ListenerTlsPolicy.HTTPS_PORT);
             }
         }
         int http = inherited.contains(HTTP_PORT)
                 ? HTTP_PORT
-                : port(everywhere, HTTP_PORT, UNPRIVILEGED_HTTP_PORT, usesHttp, obstacles);
+                : port(addresses, HTTP_PORT, UNPRIVILEGED_HTTP_PORT, usesHttp, obstacles);
         int https = inherited.contains(ListenerTlsPolicy.HTTPS_PORT)
                 ? ListenerTlsPolicy.HTTPS_PORT
-                : port(everywhere, ListenerTlsPolicy.HTTPS_PORT, UNPRIVILEGED_HTTPS_PORT, tls.on(), obstacles);
+                : port(addresses, ListenerTlsPolicy.HTTPS_PORT, UNPRIVILEGED_HTTPS_PORT, tls.on(), obstacles);
         if (obstacles.isEmpty()) {
             return new ListenDefaults(everywhere, http, https);
         }
@@ -127,13 +135,14 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         if (config.transport() == ProxyOptions.Transport.NIO || SocketApi.EPOLL.missing() != null || !isAlone(whole)) {
             return sockets;
         }
-        InetAddress everywhere = wildcard();
-        for (int port : standardPorts(config.tls())) {
-            var address = new InetSocketAddress(everywhere, port);
-            try {
-                sockets.put(ListenAddress.tcp(address), List.of(ListeningSockets.listen(address)));
-            } catch (IOException e) {
-                log.debug("cannot open port {} early: {}", port, e.getMessage());
+        for (InetAddress local : new ListenAddresses(config).orElse(wildcard())) {
+            for (int port : standardPorts(config.tls())) {
+                var address = new InetSocketAddress(local, port);
+                try {
+                    sockets.put(ListenAddress.tcp(address), List.of(ListeningSockets.listen(address)));
+                } catch (IOException e) {
+                    log.debug("cannot open {} early: {}", address, e.getMessage());
+                }
             }
         }
         return sockets;
@@ -172,23 +181,57 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         }
     }
 
-    private static void requireUnused(InetAddress address, int port) throws StartException {
-        IOException obstacle = obstacle(address, port);
+    private static void requireUnused(List<InetAddress> addresses, int port) throws StartException {
+        IOException obstacle = obstacleOnAll(addresses, port);
         if (obstacle != null && ConnectFailures.isPortInUse(obstacle)) {
+            List<InetAddress> held = SocketTable.tcpListeners(port).stream()
+                    .map(socket -> socket.local().getAddress())
+                    .distinct()
+                    .toList();
+            boolean onSome = !held.isEmpty() && held.stream().noneMatch(InetAddress::isAnyLocalAddress);
             throw new StartException(
                     StartException.Kind.PORT,
                     "port " + port + " is in use by "
                             + PortOwner.of(port, false).orElse("another program")
-                            + "; stop that program, or set port-fallback to true to run beside it on ports 8080 and 8443");
+                            + (onSome
+                                    ? " on "
+                                            + Problem.listed(
+                                                    held.stream()
+                                                            .map(IpLiteral::toText)
+                                                            .toList(),
+                                                    MAX_NAMED_ADDRESSES)
+                                            + "; set listen-address to other addresses of this machine, stop"
+                                    : "; stop")
+                            + " that program, or set port-fallback to true to run beside it on ports 8080 and 8443");
         }
     }
 
-    private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {
-        IOException obstacle = obstacle(address, usual);
+    private static int port(
+            List<InetAddress> addresses, int usual, int instead, boolean wanted, List<String> obstacles) {
+        IOException obstacle = obstacleOnAll(addresses, usual);
         if (obstacle != null && wanted) {
             obstacles.add("port " + usual + " cannot be bound (" + obstacle.getMessage() + ")");
         }
         return obstacle == null ? usual : instead;
+    }
+
+    /** Returns why a port cannot be bound on any of the addresses that the machine has, or null if it can on one. */
+    private static @Nullable IOException obstacleOnAll(List<InetAddress> addresses, int port) {
+        IOException obstacle = null;
+        for (InetAddress address : addresses) {
+            if (HostAddresses.canBind(address)) {
+                obstacle = obstacle(address, port);
+                if (obstacle == null) {
+                    return null;
+                }
+            }
+        }
+        if (obstacle != null) {
+            return obstacle;
+        }
+        // All addresses are still to appear, so we can find out only whether this user may bind the port.
+        IOException anywhere = obstacle(wildcard(), port);
+        return anywhere != null && ConnectFailures.isDenied(anywhere) ? anywhere : null;
     }
 
     /** Tries to bind a port and returns the error, or null on success. */
@@ -205,7 +248,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
     }
 
     /** Returns the dual-stack wildcard address, or the IPv4 wildcard address if the machine has no IPv6. */
-    private static InetAddress wildcard() {
+    public static InetAddress wildcard() {
         try {
             InetAddress any = InetAddress.getByName("::");
             if (obstacle(any, 0) == null) {

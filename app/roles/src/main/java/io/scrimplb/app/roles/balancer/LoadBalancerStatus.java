@@ -148,7 +148,7 @@ public final class LoadBalancerStatus implements Feature {
             if (proxy.boundListeners().containsKey(listener.name() + "/http3")) {
                 all.add(new ListenerStatus(
                         new ListenPort(listener.port().number(), true),
-                        listener.address(),
+                        listener.addresses(),
                         ListenerStatus.HTTP3,
                         true));
             }

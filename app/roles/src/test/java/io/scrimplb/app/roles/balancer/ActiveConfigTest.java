@@ -147,12 +147,12 @@ final class ActiveConfigTest {
         assertThat(legacy().queue().maxWaiting()).isEqualTo(5);
 
         Files.writeString(file, FILE.formatted("6"));
-        assertThat(config.reload(fresh -> {}).errors()).isEmpty();
+        assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
         await().until(() -> legacy().queue().maxWaiting() == 6);
         assertThat(legacy().queue().maxInFlight()).isEqualTo(7);
 
         Files.writeString(file, FILE.formatted("\"many\""));
-        assertThat(config.reload(fresh -> {}).errors())
+        assertThat(config.reload(Set.of(), fresh -> {}).errors())
                 .singleElement()
                 .asString()
                 .contains("lb.json:1:", "queue-size");
@@ -172,7 +172,7 @@ final class ActiveConfigTest {
         for (int size = 6; size < 10; size++) {
             Files.writeString(file, FILE.formatted(size));
 
-            assertThat(config.reload(fresh -> {}).errors()).isEmpty();
+            assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
 
             assertThat(legacy().queue().maxWaiting()).isEqualTo(size);
         }
@@ -259,7 +259,7 @@ final class ActiveConfigTest {
         Files.writeString(file, """
                 {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}], "static-backends": [
                   {"name": "legacy", "addresses": ["10.0.0.7:1"], "body-bytes": 9, "filters": [{"allow": "10.1.0.0/16"}]}]}}""");
-        assertThat(config.reload(fresh -> {}).errors()).isEmpty();
+        assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
     }
 
     @ParameterizedTest

@@ -504,7 +504,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         for (ListenerSpec listenerSpec : output.listens() ? spec.listeners() : List.<ListenerSpec>of()) {
             listeners.add(new ListenerStatus(
                     ListenPort.of(listenerSpec),
-                    listenerSpec.address(),
+                    listenerSpec.addresses(),
                     protocol(listenerSpec),
                     !unbound.contains(listenerSpec.name())));
         }

@@ -60,7 +60,7 @@ final class ServedRoutes {
     private void addRoutes(ProxySpec spec, int defaultPort) {
         Map<String, Integer> ports = new HashMap<>();
         for (ListenerSpec listener : spec.listeners()) {
-            int port = listener.address().getPort();
+            int port = listener.port();
             ports.put(listener.name(), port);
             if (listener instanceof TcpListenerSpec tcp) {
                 upstreams.put(Route.wholePort(port, false), tcp.upstream());

@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -204,7 +205,7 @@ public record EndpointAddressRules(
         }
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
         if (application.protocol().usesTcp()
-                && (forbidden.stream().anyMatch(bound -> isBoundAt(bound, endpoint))
+                && (isBoundAt(forbidden, endpoint)
                         || ((limited || application.hasContainerAddress())
                                 && ownPorts.contains(port)
                                 && reachesThisHost(host)))) {
@@ -223,8 +224,12 @@ public record EndpointAddressRules(
         return isThisHost(address) || forbidden.stream().anyMatch(socket -> address.equals(socket.getAddress()));
     }
 
-    /** Returns whether a connection to {@code endpoint} would reach a local socket bound to {@code bound}. */
-    boolean isBoundAt(InetSocketAddress bound, InetSocketAddress endpoint) {
+    /** Returns whether a connection to {@code endpoint} would reach one of these local sockets. */
+    boolean isBoundAt(Collection<InetSocketAddress> sockets, InetSocketAddress endpoint) {
+        return sockets.stream().anyMatch(bound -> isBoundAt(bound, endpoint));
+    }
+
+    private boolean isBoundAt(InetSocketAddress bound, InetSocketAddress endpoint) {
         InetAddress at = bound.getAddress();
         InetAddress host = endpoint.getAddress();
         if (at == null || host == null || bound.getPort() != endpoint.getPort()) {

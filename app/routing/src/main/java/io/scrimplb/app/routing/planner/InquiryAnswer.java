@@ -191,8 +191,7 @@ public final class InquiryAnswer {
     }
 
     private boolean wouldForwardToItself(Application wanted, int listenPort) {
-        var listener =
-                new InetSocketAddress(plan.settings().policy().forwarding().listenAddress(), listenPort);
+        var listener = plan.settings().policy().forwarding().addressesOf(listenPort);
         return wanted.host() == null
                 && wanted.hasPort()
                 && requester

@@ -29,7 +29,7 @@ public record ListenPort(int number, boolean udp) implements Comparable<ListenPo
     }
 
     public static ListenPort of(ListenerSpec listener) {
-        return new ListenPort(listener.address().getPort(), listener instanceof UdpListenerSpec);
+        return new ListenPort(listener.port(), listener instanceof UdpListenerSpec);
     }
 
     @Override

@@ -121,7 +121,7 @@ final class Listeners {
                 ListenPort.tcp(port),
                 new HttpListenerSpec(
                         Integer.toString(port),
-                        bindAddress(port),
+                        bindAddresses(port),
                         false,
                         OptionalInt.of(tls.httpsPort()),
                         false,
@@ -146,8 +146,14 @@ final class Listeners {
     private void add(Route route, String upstream) {
         ListenPort port = ListenPort.of(route);
         switch (route.kind()) {
-            case TCP -> listeners.put(port, new TcpListenerSpec(port.toString(), bindAddress(route.port()), upstream));
-            case UDP -> listeners.put(port, new UdpListenerSpec(port.toString(), bindAddress(route.port()), upstream));
+            case TCP ->
+                listeners.put(
+                        port,
+                        new TcpListenerSpec(port.toString(), bindAddresses(route.port()), upstream, Optional.empty()));
+            case UDP ->
+                listeners.put(
+                        port,
+                        new UdpListenerSpec(port.toString(), bindAddresses(route.port()), upstream, Optional.empty()));
             case HTTP, PASSTHROUGH -> {
                 openHttp(route.port());
                 routes.put(route, new Target(upstream, tls.redirects(route.port())));
@@ -161,11 +167,12 @@ final class Listeners {
 
     private ListenerSpec httpListener(int port, boolean encrypted) {
         OptionalInt redirectTo = tls.redirects(port) ? OptionalInt.of(tls.httpsPort()) : OptionalInt.empty();
-        return new HttpListenerSpec(Integer.toString(port), bindAddress(port), encrypted, redirectTo);
+        return new HttpListenerSpec(
+                Integer.toString(port), bindAddresses(port), encrypted, redirectTo, true, Optional.empty());
     }
 
-    private InetSocketAddress bindAddress(int port) {
-        return new InetSocketAddress(policy.forwarding().listenAddress(), port);
+    private List<InetSocketAddress> bindAddresses(int port) {
+        return policy.forwarding().addressesOf(port);
     }
 
     private static Route root(int port, String host) {

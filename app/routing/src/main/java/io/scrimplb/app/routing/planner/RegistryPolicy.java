@@ -58,13 +58,13 @@ public record RegistryPolicy(
     /**
      * Traffic settings that apply to all applications.
      *
-     * @param listenAddress the address of all listeners, such as {@code 0.0.0.0}
+     * @param listenAddresses the addresses of all listeners, such as {@code 0.0.0.0}; never empty
      * @param trustedProxies CIDR ranges whose forwarding headers are trusted
      * @param identityProxies CIDR ranges whose identity headers are trusted
      * @param nameServer the address at which the load balancer answers DNS queries over UDP and TCP
      */
     public record Forwarding(
-            InetAddress listenAddress,
+            List<InetAddress> listenAddresses,
             LimitSpec limits,
             TimeoutSpec timeouts,
             List<String> trustedProxies,
@@ -72,9 +72,17 @@ public record RegistryPolicy(
             List<LoginConfig> logins,
             Optional<InetSocketAddress> nameServer) {
         public Forwarding {
+            listenAddresses = List.copyOf(listenAddresses);
             trustedProxies = List.copyOf(trustedProxies);
             identityProxies = List.copyOf(identityProxies);
             logins = List.copyOf(logins);
+        }
+
+        /** Returns the addresses of the listener for a port. */
+        List<InetSocketAddress> addressesOf(int port) {
+            return listenAddresses.stream()
+                    .map(address -> new InetSocketAddress(address, port))
+                    .toList();
         }
 
         /**

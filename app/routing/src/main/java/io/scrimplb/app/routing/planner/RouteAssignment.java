@@ -186,9 +186,10 @@ final class RouteAssignment {
     }
 
     private boolean occupies(InetSocketAddress server, int port) {
-        InetAddress own = policy.forwarding().listenAddress();
         InetAddress other = server.getAddress();
-        return server.getPort() == port && (own.isAnyLocalAddress() || other.isAnyLocalAddress() || own.equals(other));
+        return server.getPort() == port
+                && policy.forwarding().listenAddresses().stream()
+                        .anyMatch(own -> own.isAnyLocalAddress() || other.isAnyLocalAddress() || own.equals(other));
     }
 
     /** Returns the operator's entry that keeps a route from a container. It is often left over after the container has moved. */

@@ -251,7 +251,7 @@ final class Upstreams {
     private boolean isOwnListener(InetSocketAddress address, ApplicationProtocol protocol) {
         return listeners
                 .find(ListenPort.of(address.getPort(), protocol))
-                .filter(listener -> addresses.isBoundAt(listener.address(), address))
+                .filter(listener -> addresses.isBoundAt(listener.addresses(), address))
                 .isPresent();
     }
 

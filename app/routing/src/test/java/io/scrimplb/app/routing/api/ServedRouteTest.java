@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 
 class ServedRouteTest {
     private static final List<ListenerStatus> LISTENERS = List.of(
-            new ListenerStatus(ListenPort.tcp(80), AddressText.parse("0.0.0.0:80"), "http", true),
-            new ListenerStatus(ListenPort.tcp(443), AddressText.parse("0.0.0.0:443"), "https", true),
-            new ListenerStatus(ListenPort.tcp(8080), AddressText.parse("0.0.0.0:8080"), "http", false),
-            new ListenerStatus(ListenPort.tcp(5432), AddressText.parse("0.0.0.0:5432"), "tcp", true));
+            new ListenerStatus(ListenPort.tcp(80), List.of(AddressText.parse("0.0.0.0:80")), "http", true),
+            new ListenerStatus(ListenPort.tcp(443), List.of(AddressText.parse("0.0.0.0:443")), "https", true),
+            new ListenerStatus(ListenPort.tcp(8080), List.of(AddressText.parse("0.0.0.0:8080")), "http", false),
+            new ListenerStatus(ListenPort.tcp(5432), List.of(AddressText.parse("0.0.0.0:5432")), "tcp", true));
 
     @Test
     void routesAreShownAsClientsUseThem() {

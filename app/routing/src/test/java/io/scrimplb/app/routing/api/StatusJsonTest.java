@@ -68,7 +68,7 @@ class StatusJsonTest {
                             3,
                             RolloutStatus.NONE),
                     new ApplicationStatus("shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE)),
-            List.of(new ListenerStatus(ListenPort.tcp(80), AddressText.parse("0.0.0.0:80"), "http", true)),
+            List.of(new ListenerStatus(ListenPort.tcp(80), List.of(AddressText.parse("0.0.0.0:80")), "http", true)),
             List.of(
                     new CertificateStatus(
                             "/etc/ssl/chain.pem",

@@ -168,8 +168,8 @@ class ControlLoopTest {
         assertThat(applied).hasSize(1);
         assertThat(loop.status().revision()).isEqualTo(1);
         assertThat(loop.status().listeners())
-                .containsExactly(
-                        new ListenerStatus(ListenPort.tcp(8080), AddressText.parse("127.0.0.1:8080"), "http", true));
+                .containsExactly(new ListenerStatus(
+                        ListenPort.tcp(8080), List.of(AddressText.parse("127.0.0.1:8080")), "http", true));
     }
 
     @Test

@@ -30,7 +30,7 @@ class LimitedSourcesTest {
                 new LoginConfig.Forward(URI.create("http://id.test/verify"), Optional.of("portal"), Optional.empty());
         RegistryPolicy plain = cluster.policyInForce;
         var forwarding = new RegistryPolicy.Forwarding(
-                plain.forwarding().listenAddress(),
+                plain.forwarding().listenAddresses(),
                 plain.forwarding().limits(),
                 plain.forwarding().timeouts(),
                 List.of(),

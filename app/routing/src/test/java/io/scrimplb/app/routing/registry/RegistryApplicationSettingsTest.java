@@ -67,7 +67,7 @@ final class RegistryApplicationSettingsTest {
                         Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
-                        InetAddress.getLoopbackAddress(),
+                        List.of(InetAddress.getLoopbackAddress()),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),

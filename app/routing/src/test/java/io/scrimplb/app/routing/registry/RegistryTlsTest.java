@@ -163,7 +163,7 @@ class RegistryTlsTest {
                 nobodyTrusted.claims(),
                 nobodyTrusted.retention(),
                 new RegistryPolicy.Forwarding(
-                        plain.listenAddress(),
+                        plain.listenAddresses(),
                         plain.limits(),
                         plain.timeouts(),
                         List.of("10.0.0.0/8"),

@@ -45,7 +45,7 @@ final class RegistryUdpTest {
                         TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls, Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
-                        TestCluster.address("0.0.0.0"),
+                        List.of(TestCluster.address("0.0.0.0")),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),

@@ -116,7 +116,7 @@ public final class TestCluster {
                 claims,
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
-                        InetAddress.getLoopbackAddress(),
+                        List.of(InetAddress.getLoopbackAddress()),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),

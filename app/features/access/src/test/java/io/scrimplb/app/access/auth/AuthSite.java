@@ -169,7 +169,7 @@ final class AuthSite implements AutoCloseable {
                         Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
-                        InetAddress.getLoopbackAddress(),
+                        List.of(InetAddress.getLoopbackAddress()),
                         LimitSpec.defaults(),
                         TestTimeouts.SPEC,
                         config.trustedProxies().stream().map(Object::toString).toList(),

@@ -110,7 +110,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<List<InetAddress>> PUBLIC_ADDRESSES = Key.of(
             "public-addresses",
             new ListType<>("addresses", REACHABLE),
-            "Where clients reach this load balancer. Default: its address in the cluster.");
+            "Where clients reach this load balancer. Default: its address in the cluster, or listen-address if"
+                    + " that leaves it out.");
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
                     ScalarTypes.integer(1, 1000),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.config;
 
+import io.scrimplb.app.platform.config.RoutingHints;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,9 +15,15 @@ import java.util.Optional;
  * @param priority from 1 to 255. When the addresses need a new holder, the load balancer with the highest priority
  *     takes them
  */
-public record VirtualIpConfig(List<Address> addresses, Optional<String> device, Optional<Path> hook, int priority) {
+public record VirtualIpConfig(List<Address> addresses, Optional<String> device, Optional<Path> hook, int priority)
+        implements RoutingHints {
     public VirtualIpConfig {
         addresses = List.copyOf(addresses);
+    }
+
+    @Override
+    public List<InetAddress> virtualAddresses() {
+        return addresses.stream().map(Address::ip).toList();
     }
 
     /** @param prefix length of the network's prefix in bits */

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +69,7 @@ public final class DnsService implements AutoCloseable {
     private static final int MIN_IDLE_PERCENT = 5;
 
     private final DnsConfig config;
+    private final Function<InetAddress, List<InetAddress>> reachableAt;
     private final Membership cluster;
     private final BooleanSupplier ready;
     private final @Nullable DnsServer server;
@@ -111,17 +113,20 @@ public final class DnsService implements AutoCloseable {
 
     /**
      * @param virtual this load balancer's virtual IP addresses, including any that it does not hold now
+     * @param reachableAt maps this member's address in the cluster to the addresses at which it serves clients
      * @param cluster supplies this member's identity, which is needed even before it has joined
      * @param ready whether this load balancer can serve clients
      */
     public DnsService(
             DnsConfig config,
             List<InetAddress> virtual,
+            Function<InetAddress, List<InetAddress>> reachableAt,
             Membership cluster,
             Peers peers,
             BooleanSupplier ready,
             Metrics metrics) {
         this.config = config;
+        this.reachableAt = reachableAt;
         this.cluster = cluster;
         this.ready = ready;
         this.server = config.server().map(own -> server(own, virtual, metrics)).orElse(null);
@@ -170,7 +175,7 @@ public final class DnsService implements AutoCloseable {
 
     private List<InetAddress> publicAddresses(PeerView view) {
         return config.publicAddresses().isEmpty()
-                ? List.of(view.self().address().getAddress())
+                ? reachableAt.apply(view.self().address().getAddress())
                 : config.publicAddresses();
     }
 

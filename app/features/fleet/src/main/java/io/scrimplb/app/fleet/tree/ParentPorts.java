@@ -130,9 +130,7 @@ public final class ParentPorts {
             ProxySpec spec, List<ExportedUpstream> served, Supplier<CertificateSpec> fallback, Instant now) {
         assign(
                 served,
-                spec.listeners().stream()
-                        .map(listener -> listener.address().getPort())
-                        .collect(Collectors.toSet()),
+                spec.listeners().stream().map(listener -> listener.port()).collect(Collectors.toSet()),
                 now);
         Set<String> upstreams =
                 spec.upstreams().stream().map(UpstreamSpec::name).collect(Collectors.toSet());

@@ -154,7 +154,7 @@ public final class Parents implements Feature {
      * @param registry accessed only on the control thread
      * @param state the directory that stores the credential for joining the parent cluster
      * @param own supplies this load balancer's membership in its local cluster
-     * @param listenAddress the address on which this load balancer listens for clients
+     * @param listenAddress the address of the ports for the parents, unless {@code parents.bind-address} is set
      */
     public Parents(
             ParentsConfig config,

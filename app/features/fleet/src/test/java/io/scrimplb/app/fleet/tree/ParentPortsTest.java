@@ -49,7 +49,7 @@ class ParentPortsTest {
     private static List<Integer> open(ProxySpec spec) {
         return spec.listeners().stream()
                 .filter(listener -> listener.forParents().isPresent())
-                .map(listener -> listener.address().getPort())
+                .map(listener -> listener.port())
                 .toList();
     }
 
@@ -124,7 +124,7 @@ class ParentPortsTest {
         cluster.backend("thief", TestCluster.application("raw", ApplicationProtocol.TCP, port, List.of("/")));
 
         assertThat(serve(ports, "a").listeners())
-                .filteredOn(listener -> listener.address().getPort() == port)
+                .filteredOn(listener -> listener.port() == port)
                 .as("the proxy opens the first")
                 .extracting(ListenerSpec::name)
                 .containsExactly("parents-" + port, "" + port);

@@ -38,7 +38,8 @@ public enum DoctorFinding implements ProblemCode {
             "ports",
             "Port {port} is not available",
             "The port is needed for {purpose}, but is in use by {program}.",
-            "Stop that program, or choose another port.")),
+            "Stop that program, or choose another port. If it has a port for clients on only some addresses, set"
+                    + " listen-address to the others.")),
     PORT_UNUSABLE(error(
             "ports",
             "Port {port} is not available",

@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.process.Version;
+import io.scrimplb.app.roles.balancer.ListenAddresses;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
@@ -243,6 +244,7 @@ public final class LoadBalancerChecks {
         } catch (SeedException e) {
             // Continue without the seed addresses. SeedCheck reports this failure.
         }
+        own.removeIf(new ListenAddresses(config.get())::leavesOut);
         return DomainCheck.run(DomainCheck.domains(applications), own, InetAddress::getAllByName, DomainCheck.TIMEOUT);
     }
 }

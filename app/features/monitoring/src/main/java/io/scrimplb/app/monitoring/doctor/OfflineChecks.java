@@ -12,10 +12,13 @@ import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.PortOwner;
+import io.scrimplb.app.roles.balancer.ListenAddresses;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -37,6 +40,7 @@ import java.util.TreeMap;
 public final class OfflineChecks {
     private static final int HTTP = 80;
     private static final int HTTPS = 443;
+    private static final String CLIENTS = "clients";
 
     private OfflineChecks() {}
 
@@ -95,15 +99,24 @@ public final class OfflineChecks {
 
     private static List<Problem> ports(ScrimpConfig config, Role role) {
         Map<ListenPort, String> wanted = new TreeMap<>();
+        List<Problem> findings = new ArrayList<>();
+        var listen = new ListenAddresses(config.loadBalancer());
         if (role == Role.LOAD_BALANCER) {
             addClientPorts(config, wanted);
             wanted.put(ListenPort.tcp(config.cluster().portFor(role)), "members");
+            listen.missing().forEach(missing -> findings.add(missing.withMachine("this machine")));
         }
         wanted.remove(ListenPort.tcp(0));
-        List<Problem> findings = new ArrayList<>();
+        List<InetAddress> everywhere = List.of(ListenDefaults.wildcard());
+        List<InetAddress> forClients = listen.orElse(everywhere.get(0)).stream()
+                .filter(HostAddresses::canBind)
+                .toList();
         List<String> free = new ArrayList<>();
-        wanted.forEach((port, purpose) ->
-                tryToBind(port, purpose).ifPresentOrElse(findings::add, () -> free.add(port + " (" + purpose + ")")));
+        wanted.forEach((port, purpose) -> (purpose.equals(CLIENTS) ? forClients : everywhere)
+                .stream()
+                        .flatMap(address -> tryToBind(address, port, purpose).stream())
+                        .findFirst()
+                        .ifPresentOrElse(findings::add, () -> free.add(port + " (" + purpose + ")")));
         if (!free.isEmpty()) {
             findings.add(0, DoctorFinding.PORTS_FREE.of(arg("ports", String.join(", ", free))));
         }
@@ -112,27 +125,27 @@ public final class OfflineChecks {
 
     private static void addClientPorts(ScrimpConfig config, Map<ListenPort, String> to) {
         TlsConfig tls = config.loadBalancer().tls();
-        to.put(ListenPort.tcp(tls.on() ? HTTPS : HTTP), "clients");
+        to.put(ListenPort.tcp(tls.on() ? HTTPS : HTTP), CLIENTS);
         if (tls.on() && tls.redirect().way() != TlsConfig.Redirect.Way.OFF) {
             int port = tls.redirect().port();
-            to.put(ListenPort.tcp(port == 0 ? HTTP : port), "clients");
+            to.put(ListenPort.tcp(port == 0 ? HTTP : port), CLIENTS);
         }
         for (Application application : config.loadBalancer().staticBackends()) {
             if (application.listenPort() != null) {
-                to.put(ListenPort.of(application.listenPort(), application.protocol()), "clients");
+                to.put(ListenPort.of(application.listenPort(), application.protocol()), CLIENTS);
             }
         }
     }
 
     /** Tries to bind a port. Returns a problem with a suggested fix, or empty on success. */
-    private static Optional<Problem> tryToBind(ListenPort port, String purpose) {
+    private static Optional<Problem> tryToBind(InetAddress address, ListenPort port, String purpose) {
         try {
             if (port.udp()) {
-                new DatagramSocket(port.number()).close();
+                new DatagramSocket(port.number(), address).close();
             } else {
                 try (ServerSocket probe = new ServerSocket()) {
                     probe.setReuseAddress(true);
-                    probe.bind(new InetSocketAddress((InetAddress) null, port.number()));
+                    probe.bind(new InetSocketAddress(address, port.number()));
                 }
             }
             return Optional.empty();

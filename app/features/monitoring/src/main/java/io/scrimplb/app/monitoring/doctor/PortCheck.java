@@ -19,7 +19,9 @@ final class PortCheck {
         TreeSet<Integer> tcp = new TreeSet<>(List.of(clusterPort));
         TreeSet<Integer> udp = new TreeSet<>();
         for (ListenerStatus listener : listeners) {
-            if (listener.bound() && !listener.address().getAddress().isLoopbackAddress()) {
+            if (listener.bound()
+                    && listener.addresses().stream()
+                            .anyMatch(address -> !address.getAddress().isLoopbackAddress())) {
                 boolean usesUdp = listener.port().udp() || listener.protocol().equals(ListenerStatus.HTTP3);
                 (usesUdp ? udp : tcp).add(listener.port().number());
             }

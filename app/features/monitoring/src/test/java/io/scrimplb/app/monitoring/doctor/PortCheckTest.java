@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PortCheckTest {
     private static ListenerStatus listener(String host, int port, String protocol) {
-        return new ListenerStatus(ListenPort.tcp(port), AddressText.parse(host + ":" + port), protocol, true);
+        return new ListenerStatus(ListenPort.tcp(port), List.of(AddressText.parse(host + ":" + port)), protocol, true);
     }
 
     @Test

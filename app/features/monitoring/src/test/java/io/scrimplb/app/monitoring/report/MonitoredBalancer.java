@@ -133,7 +133,7 @@ final class MonitoredBalancer {
                 listeners.entrySet().stream()
                         .map(port -> new ListenerStatus(
                                 ListenPort.tcp(port.getKey()),
-                                AddressText.parse("*:" + port.getKey()),
+                                List.of(AddressText.parse("*:" + port.getKey())),
                                 port.getValue(),
                                 true))
                         .toList(),

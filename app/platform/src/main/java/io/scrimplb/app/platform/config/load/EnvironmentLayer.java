@@ -135,8 +135,11 @@ final class EnvironmentLayer {
     }
 
     private void reportUnknown(String name) {
-        String hint = Suggestion.closest(name, targets.keySet())
-                .map(found -> " (did you mean " + found + "?)")
+        String hint = Suggestion.addressAdvice(
+                        name.substring(PREFIX.length()),
+                        key -> PREFIX + key.toUpperCase(Locale.ROOT).replace('-', '_'))
+                .map(advice -> "; " + advice)
+                .or(() -> Suggestion.closest(name, targets.keySet()).map(found -> " (did you mean " + found + "?)"))
                 .orElse("; there is no such key, so remove the variable");
         problems.add(new ValueOrigin.Environment(name), "", "unknown variable" + hint);
     }

@@ -518,7 +518,7 @@ components:
       required: [name, address, protocol, bound]
       properties:
         name: {type: string}
-        address: {type: string}
+        address: {type: string, description: Several addresses are separated by commas.}
         protocol: {type: string}
         bound: {type: boolean}
         load-balancers: {$ref: "#/components/schemas/Names"}
