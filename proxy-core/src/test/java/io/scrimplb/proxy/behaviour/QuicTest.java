@@ -602,9 +602,13 @@ final class QuicTest {
         awaitActive(0);
 
         DatagramSocket moved = path.sender(newHost, true);
-        path.route(number -> moved);
+        // A late acknowledgement must not reveal the move, or the GOAWAY could arrive before the request is made.
+        var requested = new CompletableFuture<DatagramSocket>();
+        path.route(number -> requested.join());
+        QuicPeer.Call next = client.get(HOST, "/");
+        requested.complete(moved);
 
-        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        assertThat(next.status()).isEqualTo(200);
         await().until(() -> !client.goAways().isEmpty());
     }
 
