@@ -14,7 +14,6 @@ import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
-import io.scrimplb.app.roles.balancer.ListenAddresses;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +39,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
 
     private final LoadBalancerConfig config;
     private final DnsConfig dns;
-    private final Supplier<ListenAddresses> listen;
+    private final Function<InetAddress, List<InetAddress>> reachableAt;
     private final Supplier<Membership> cluster;
     private final Peers peers;
     private final BooleanSupplier ready;
@@ -51,14 +51,14 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private volatile long cachedUntilNanos = System.nanoTime();
 
     /**
-     * @param listen supplies the listen addresses, which a reload may change
+     * @param reachableAt maps this member's address in the cluster to the addresses at which it serves clients now
      * @param cluster supplies the cluster membership; not needed until this feature starts
      * @param ready reports whether this load balancer can serve clients
      * @param replacing whether this load balancer is taking over from another one
      */
     public DnsFeature(
             LoadBalancerConfig config,
-            Supplier<ListenAddresses> listen,
+            Function<InetAddress, List<InetAddress>> reachableAt,
             Supplier<Membership> cluster,
             Peers peers,
             BooleanSupplier ready,
@@ -66,7 +66,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
             boolean replacing) {
         this.config = config;
         this.dns = DnsConfig.of(config);
-        this.listen = listen;
+        this.reachableAt = reachableAt;
         this.cluster = cluster;
         this.peers = peers;
         this.ready = ready;
@@ -121,14 +121,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
 
     private synchronized void activate() {
         if (running && service == null) {
-            service = new DnsService(
-                    dns,
-                    virtualAddresses(),
-                    own -> listen.get().reachableAt(own),
-                    cluster.get(),
-                    peers,
-                    ready,
-                    metrics);
+            service = new DnsService(dns, virtualAddresses(), reachableAt, cluster.get(), peers, ready, metrics);
             service.start(replacing);
         }
     }

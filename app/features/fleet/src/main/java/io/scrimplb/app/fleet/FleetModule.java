@@ -100,7 +100,9 @@ public final class FleetModule implements FeatureModule {
     private static DnsFeature addDns(BalancerCore balancer) {
         var dns = new DnsFeature(
                 balancer.settings(),
-                balancer.config()::listenAddresses,
+                own -> balancer.cluster().lacksOwnAddress()
+                        ? balancer.config().listenAddresses().present()
+                        : balancer.config().listenAddresses().reachableAt(own),
                 balancer.cluster()::joined,
                 balancer.peers(),
                 balancer::isReady,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.Dig;
 import io.scrimplb.app.it.rig.Fabric;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
@@ -128,6 +129,25 @@ class LateAddressIT {
                 "both ports are open",
                 () -> listening("lb1").contains(vpn("lb1") + ":9494")
                         && listening("lb1").contains(vpn("lb1") + ":53"));
+    }
+
+    @Test
+    void theNameServerHandsOutNoAddressThatTheMachineLacks() throws Exception {
+        rig.applications(fabric, "lb1", "shop=8081");
+        ObjectNode config = Site.object().put("resolver", "interface:eth1");
+        config.putObject("load-balancer-config")
+                .putObject("dns")
+                .put("zone", "lb.example.com")
+                .put("address", fabric.address(1) + ":53");
+        start("lb1", "lb", config, "--app", "shop=8081,shop.test");
+        awaitAnswer("lb1", "shop");
+        Waiting.until("the name server answers", () -> listening("lb1").contains(fabric.address(1) + ":53"));
+        Dig dig = new Dig(fabric.on("web"), fabric.address(1), 53);
+
+        assertThat(dig.ask("+short", "lb.example.com")).isEmpty();
+
+        connectVpn("lb1");
+        dig.await("lb.example.com", vpn("lb1"));
     }
 
     /** With a hook, no probe of the network would tell the latecomer that the address is in use. */

@@ -49,7 +49,7 @@ class ListenAddressIT {
     private static final String ABSENT = "203.0.113.77";
 
     private static final String MISTYPED = "203.0.113.78";
-    private static final String MISSING = "listen-address-missing";
+    private static final String MISSING = "address-missing";
     private static final int PORT_TAKEN = 4;
 
     @RegisterExtension

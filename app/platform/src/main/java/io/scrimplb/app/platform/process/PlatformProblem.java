@@ -155,8 +155,8 @@ public enum PlatformProblem implements ProblemCode {
             "address",
             "{machine} is waiting for {name}",
             "{error}. Meanwhile, {consequence}.",
-            "Bring up the VPN or network interface, and the address is used without a restart. If the setting is"
-                    + " wrong, correct it and restart.")),
+            "Bring up the VPN or network interface, and the address is used without a restart. Otherwise,"
+                    + " correct the setting.")),
     NO_NETWORK_ADDRESS(warning(
             "address",
             "{machine} is waiting for a network address",

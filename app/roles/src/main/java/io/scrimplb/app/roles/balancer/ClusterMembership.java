@@ -272,6 +272,11 @@ public final class ClusterMembership implements Feature {
         return !awaitsAddress && membership().filter(joined -> !joined.joined()).isPresent();
     }
 
+    /** Returns whether {@link #address} leads nowhere, because the machine does not have its cluster address yet. */
+    public boolean lacksOwnAddress() {
+        return awaitsAddress && loaded.config().cluster().advertiseAddress().isEmpty();
+    }
+
     /**
      * Returns whether other load balancers may be running that this one cannot hear, because the machine does not have
      * its cluster address yet.

@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.transport.port.ListenAddress;
@@ -57,18 +58,25 @@ public final class ListenAddresses {
 
     /** Returns where other machines' clients reach this load balancer, which is at {@code usual} unless that is left out. */
     public List<InetAddress> reachableAt(InetAddress usual) {
-        return leavesOut(usual)
-                ? listed.stream()
-                        .filter(address -> !address.isLoopbackAddress() && HostAddresses.canBind(address))
-                        .toList()
-                : List.of(usual);
+        return leavesOut(usual) ? present() : List.of(usual);
+    }
+
+    /** Returns the listed addresses that the machine has now, except loopback. */
+    public List<InetAddress> present() {
+        return listed.stream()
+                .filter(address -> !address.isLoopbackAddress() && HostAddresses.canBind(address))
+                .toList();
     }
 
     /** Returns a problem for each listed address that the machine does not have now. */
     public List<Problem> missing() {
         return listed.stream()
                 .filter(address -> !virtual.contains(address) && !HostAddresses.canBind(address))
-                .map(address -> RoutingProblem.LISTEN_ADDRESS_MISSING.about(IpLiteral.toText(address)))
+                .map(IpLiteral::toText)
+                .map(address -> PlatformProblem.ADDRESS_MISSING.about(
+                        address,
+                        arg("error", "listen-address " + address + " is not an address of this machine"),
+                        arg("consequence", "no clients are served there")))
                 .toList();
     }
 

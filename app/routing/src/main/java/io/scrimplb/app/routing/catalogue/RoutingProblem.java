@@ -395,11 +395,6 @@ public enum RoutingProblem implements ProblemCode {
             "Free the ports that are in use, and restart Scrimp. If permission is denied, run Scrimp as root or"
                     + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To stay on a non-standard port,"
                     + " set 'listen-port' for each application.")),
-    LISTEN_ADDRESS_MISSING(error(
-            "listen address",
-            "{machine} does not have the address {name}",
-            "Clients will be served on {name} as soon as the machine has that address.",
-            "Start the VPN or interface that has this address, or correct listen-address.")),
     LISTEN_ADDRESS_UNUSABLE(error(
             "listen address",
             "The new listen-address cannot be used",
