@@ -7,6 +7,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.function.Function;
+import sun.misc.Signal;
 
 /** The entry point of the program. */
 public final class Main {
@@ -49,6 +50,7 @@ public final class Main {
     /** Runs a command and exits. {@code roles} is given standard output. */
     static void run(String[] args, Function<PrintWriter, RoleRunner> roles) {
         setDefaults();
+        printThreadsOnQuit();
         if (interactive()) {
             logForTerminal(args.length > 0 && args[0].equals("lb"));
         }
@@ -57,6 +59,31 @@ public final class Main {
         int code = new ScrimpProgram(roles.apply(out), System.getenv(), out, err, Main::interactive).run(args);
         stopHttpClients();
         System.exit(code);
+    }
+
+    /** Makes SIGQUIT do what it does in a JVM. It would otherwise end the native executable without a drain. */
+    private static void printThreadsOnQuit() {
+        try {
+            Signal.handle(new Signal("QUIT"), signal -> System.out.print(threadDump()));
+        } catch (IllegalArgumentException reserved) {
+            // A JVM keeps this signal for its own thread dump.
+        }
+    }
+
+    static String threadDump() {
+        var text = new StringBuilder();
+        Thread.getAllStackTraces().forEach((thread, frames) -> {
+            text.append('"')
+                    .append(thread.getName())
+                    .append("\" ")
+                    .append(thread.getState())
+                    .append('\n');
+            for (StackTraceElement frame : frames) {
+                text.append("\tat ").append(frame).append('\n');
+            }
+            text.append('\n');
+        });
+        return text.toString();
     }
 
     /**

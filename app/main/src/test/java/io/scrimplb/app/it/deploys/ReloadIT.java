@@ -77,6 +77,17 @@ class ReloadIT {
                 .hasSize(1);
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void quitPrintsTheThreadsAndEndsNothing() throws Exception {
+        Site.Balancer balancer = new Site(rig, directory).balancer();
+
+        balancer.process().signal("QUIT");
+
+        balancer.process().awaitStdout(line -> line.startsWith("\"scrimp-control\""), "its threads");
+        assertThat(balancer.admin().get("/healthz").status()).isEqualTo(200);
+    }
+
     private static ObjectNode pointing(ObjectNode config, TestEndpoint origin, int port) {
         ObjectNode old = config.putObject("load-balancer-config")
                 .putArray("static-backends")
