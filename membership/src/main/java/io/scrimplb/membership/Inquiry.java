@@ -29,7 +29,9 @@ public record Inquiry(long number, Question question, String subject, String def
          */
         REWRITING,
         /** Ends the guards that a refused definition has created. The subject is the token from {@link #ADDING}. */
-        UNDOING
+        UNDOING,
+        /** Asks for an answer as soon as the routes reflect all that the member has announced. It has no subject. */
+        APPLIED
     }
 
     public Inquiry {

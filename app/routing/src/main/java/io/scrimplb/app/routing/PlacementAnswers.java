@@ -90,6 +90,11 @@ public final class PlacementAnswers implements MembershipEvents {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }
+        if (inquiry.question() == Inquiry.Question.APPLIED) {
+            var applied = new Placement(inquiry.number(), Placement.State.FREE, List.of(), List.of());
+            answerWhenInForce(member, inquiry, CompletableFuture.completedFuture(applied));
+            return;
+        }
         if (inquiry.question() != Inquiry.Question.ADDING
                 && inquiry.question() != Inquiry.Question.SERVING
                 && inquiry.question() != Inquiry.Question.REWRITING) {
@@ -109,7 +114,7 @@ public final class PlacementAnswers implements MembershipEvents {
     /**
      * Changes guards after a member has run {@code scrimp remove} or {@code scrimp reopen}.
      *
-     * <p>The answer is sent once the change is on disk. Repeated requests are ignored until then, to avoid reporting
+     * <p>The answer is sent once the change is on disk and in effect. Repeated requests are ignored until then, to avoid reporting
      * success too early.
      */
     private void release(Registry registry, Member member, Inquiry inquiry) {
@@ -130,7 +135,14 @@ public final class PlacementAnswers implements MembershipEvents {
             stored = stored.thenCompose(
                     answer -> Worker.callOnce("clear-override", () -> clearOverride(member, mayEdit, inquiry, answer)));
         }
-        var unused = stored.whenComplete((answer, failure) -> {
+        answerWhenInForce(member, inquiry, stored);
+    }
+
+    /** The registry is ahead of the proxy, which is updated only several times a second. */
+    private void answerWhenInForce(Member member, Inquiry inquiry, CompletableFuture<Placement> result) {
+        CompletableFuture<Placement> inForce =
+                result.thenCompose(answer -> control.change(registry -> false).thenApply(status -> answer));
+        var unused = inForce.whenComplete((answer, failure) -> {
             waiting.remove(member.id());
             answers.accept(
                     member.id(),

@@ -111,6 +111,11 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
     }
 
     @Override
+    public void awaitRoutes() {
+        hosted.changes().awaitRoutes();
+    }
+
+    @Override
     public boolean isDrained() {
         return hosted.announcer().isDrained();
     }

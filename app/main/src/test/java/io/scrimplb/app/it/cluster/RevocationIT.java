@@ -97,13 +97,15 @@ class RevocationIT {
     void aRevokedTokenLosesItsRoutesItsLeasesAndWhatIsInFlight() throws Exception {
         backend("shop", config -> config.put("join-token", token(secret, "shop").reveal()));
         String announcer = apiToken(secret, "blog");
-        assertThat(announce(announcer)).isIn(200, 202);
         served("shop");
+        assertThat(announce(announcer)).isIn(200, 202);
         served("blog");
         assertThat(admin("POST", "revocations", "{\"name\":\"blog\"}", ADMIN_TOKEN)
                         .statusCode())
                 .isEqualTo(200);
-        Waiting.promptly("the lease is gone", () -> status("blog") == 404);
+        assertThat(status("blog"))
+                .as("as soon as the revocation is acknowledged")
+                .isEqualTo(404);
         assertThat(announce(announcer)).isEqualTo(401);
 
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), webPort)) {

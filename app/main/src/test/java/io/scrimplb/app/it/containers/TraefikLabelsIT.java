@@ -543,7 +543,7 @@ class TraefikLabelsIT {
 
         assertThat(confirm.awaitExit()).isZero();
         assertThat(confirm.stdout()).contains("  site: a.test/ (only after a login)");
-        await("https://a.test/", "HTTP/1.1 401");
+        assertThat(curl("https://a.test/")).startsWith("HTTP/1.1 401");
     }
 
     private static String proposedLabel(String hint) {

@@ -132,17 +132,21 @@ public final class CredentialResources {
     private final CertificateRegistry certificates;
     private final Supplier<Set<String>> ownHosts;
     private final Supplier<Set<String>> trustedHosts;
+    private final Supplier<CompletableFuture<?>> inForce;
 
     /**
      * @param ownHosts the hosts of this load balancer's own applications
      * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
+     * @param inForce returns a future that completes when the routes reflect all revocations so far
      */
     public CredentialResources(
             AccessControl access,
             Supplier<LoadedConfig> loaded,
             CertificateRegistry certificates,
             Supplier<Set<String>> ownHosts,
-            Supplier<Set<String>> trustedHosts) {
+            Supplier<Set<String>> trustedHosts,
+            Supplier<CompletableFuture<?>> inForce) {
+        this.inForce = inForce;
         this.access = access;
         this.loaded = loaded;
         this.certificates = certificates;
@@ -410,12 +414,19 @@ public final class CredentialResources {
             throw new IllegalArgumentException("specify what to revoke, as in {\"name\": \"web1\"}");
         }
         return access.revoke(name)
+                .thenCompose(this::whenInForce)
                 .thenApply(done -> ReplicatedReply.of(
                         done.replication(),
                         new Revoked(done.result().what(), done.result().rotated())));
     }
 
     private CompletableFuture<Reply> rotate() {
-        return access.rotate().thenApply(replication -> ReplicatedReply.of(replication, Json.object()));
+        return access.rotate()
+                .thenCompose(this::whenInForce)
+                .thenApply(replication -> ReplicatedReply.of(replication, Json.object()));
+    }
+
+    private <T> CompletableFuture<T> whenInForce(T result) {
+        return inForce.get().thenApply(applied -> result);
     }
 }

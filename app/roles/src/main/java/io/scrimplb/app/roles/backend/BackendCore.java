@@ -51,6 +51,9 @@ public final class BackendCore {
         /** Applies the application definitions from a reloaded configuration. */
         void reload(LoadedConfig fresh);
 
+        /** Waits up to several seconds until the load balancers route by the latest announcement. */
+        void awaitRoutes();
+
         /** Returns whether all requests finished in time when the backend left the cluster. */
         boolean isDrained();
 
@@ -138,6 +141,9 @@ public final class BackendCore {
     /** Reads the configuration file again, and applies only its applications. */
     public synchronized Reload reload() {
         Reload result = watch.reload(applications()::reload);
+        if (result.applied()) {
+            applications().awaitRoutes();
+        }
         return result.withApplicationFiles(files, loaded);
     }
 

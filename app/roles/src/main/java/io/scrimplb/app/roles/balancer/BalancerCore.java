@@ -356,7 +356,8 @@ public final class BalancerCore {
                     config::loaded,
                     certificates,
                     () -> control.status().registry().ownHosts(),
-                    () -> control.status().registry().trustedHosts());
+                    () -> control.status().registry().trustedHosts(),
+                    () -> control.change(known -> false));
             to.addResources(api.resources());
             revocations.begin(registry);
         });

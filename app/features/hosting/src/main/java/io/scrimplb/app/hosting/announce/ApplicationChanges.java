@@ -57,6 +57,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reopen}. Thread-safe; methods
@@ -680,6 +681,24 @@ public final class ApplicationChanges implements MembershipEvents {
             return askAll(Inquiry.Question.REMOVING, name).notes();
         } catch (RefusedException e) {
             return List.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Waits until the load balancers route by what this process has announced. Those that are absent or do not answer
+     * get the announcement when they return, so that is no failure.
+     */
+    public synchronized void awaitRoutes() {
+        if (cluster.get()
+                .filter(joined -> !joined.view().loadBalancers().isEmpty())
+                .isEmpty()) {
+            return;
+        }
+        try {
+            var unused = askEach(Inquiry.Question.APPLIED, "", "");
+        } catch (RefusedException e) {
+            LoggerFactory.getLogger(ApplicationChanges.class)
+                    .warn("the change is not in effect yet: {}", e.getMessage());
         }
     }
 

@@ -23,7 +23,7 @@ public final class ApplicationResources {
         resources.addAll(LocalApplicationResources.of(host.changes(), documents));
         resources.add(new ReopenResource(host.changes()).resource());
         resources.addAll(new DeployResources(host.deploys(), host.changes()).resources());
-        resources.addAll(new ConfirmationResources(host.containers(), defaults).resources());
+        resources.addAll(new ConfirmationResources(host.containers(), host.changes(), defaults).resources());
         resources.add(new ContainerResource(host.containers(), host.changes()).resource());
         return resources;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.api;
 
+import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
@@ -21,9 +22,12 @@ public final class ConfirmationResources implements Resource.Handler {
     public record Unconfirmed(List<String> routes, String revision) {}
 
     private final Optional<ContainerWatcher> watcher;
+    private final ApplicationChanges changes;
     private final Supplier<ApplicationDefaults> defaults;
 
-    ConfirmationResources(Optional<ContainerWatcher> watcher, Supplier<ApplicationDefaults> defaults) {
+    ConfirmationResources(
+            Optional<ContainerWatcher> watcher, ApplicationChanges changes, Supplier<ApplicationDefaults> defaults) {
+        this.changes = changes;
         this.watcher = watcher;
         this.defaults = defaults;
     }
@@ -52,6 +56,7 @@ public final class ConfirmationResources implements Resource.Handler {
                         "the confirmation cannot be saved (" + IoErrorText.text(e)
                                 + "); set docker.traefik-confirmed to true instead");
             }
+            changes.awaitRoutes();
             LoggerFactory.getLogger(ConfirmationResources.class)
                     .info(
                             "{} has confirmed the use of Traefik's labels",

@@ -315,10 +315,14 @@ public final class ContainerWatcher implements AutoCloseable {
         return unconfirmedRoutes.lines(defaults);
     }
 
-    /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
+    /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved and its applications are announced. */
     public void confirm() throws IOException {
         confirmation.confirm(config);
-        worker.execute(this::update);
+        CompletableFuture<Boolean> updated = worker.submit(() -> {
+            update();
+            return true;
+        });
+        var unused = TimeLimit.awaitOrElse(updated.exceptionally(closed -> false), firstResultWait, false);
     }
 
     /** Returns true while Docker or Podman cannot be reached. The list of containers may then be out of date. */
