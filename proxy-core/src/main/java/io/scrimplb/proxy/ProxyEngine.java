@@ -478,6 +478,11 @@ public final class ProxyEngine implements ProxyServer {
         return refusesClients;
     }
 
+    /** Returns false while the proxy is paused, or leaves its clients to the proxy whose sockets it has inherited. */
+    public synchronized boolean isAccepting() {
+        return listeners.accepting();
+    }
+
     /** Starts accepting connections after {@link #pauseAccepting}. May be called repeatedly. */
     public synchronized void accept() {
         listeners.accept();

@@ -117,11 +117,11 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Returns whether this member is ready to send its announcement. A load balancer must first load its own
-     * applications. Otherwise it would announce an empty list, and its peers would stop serving those applications.
+     * Returns whether this member is ready to send its announcement. A member may join before it knows its
+     * applications. An empty list would make the load balancers drop the applications of its previous process.
      */
     private boolean isReadyToAnnounce() {
-        return view.self().role() == Role.BACKEND || !own.current().equals(MemberDocument.NONE);
+        return !own.current().equals(MemberDocument.NONE);
     }
 
     private boolean isSelf(Member member) {

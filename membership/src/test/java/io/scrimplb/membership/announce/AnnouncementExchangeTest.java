@@ -52,6 +52,19 @@ class AnnouncementExchangeTest {
         assertThat(told).containsExactly("web 1 " + LIMITS);
     }
 
+    /** A load balancer would take an empty announcement for the end of the applications of the previous process. */
+    @Test
+    void backendSaysNothingAboutItsApplicationsUntilItKnowsThem() {
+        AnnouncementExchange exchange = in(WEB, WEB);
+
+        exchange.viewChanged(new ClusterView(WEB, List.of(LB, WEB), Set.of()), false, 10);
+        exchange.received(from(LB, Grant.FULL), codec.encode(new WireMessage.Query(WireMessage.NOTHING_KNOWN)), 20);
+        assertThat(sent).isEmpty();
+
+        exchange.announce(announcement(1));
+        assertThat(sent).containsExactly(offer(1));
+    }
+
     @Test
     void memberWithTheSecretHasNoLimits() {
         AnnouncementExchange exchange = in(LB, LB, WEB);

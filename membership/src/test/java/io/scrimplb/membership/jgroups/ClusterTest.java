@@ -3,6 +3,7 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MembershipSpec;
@@ -19,6 +20,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -198,14 +200,15 @@ abstract class ClusterTest {
      * @param announcement one that the load balancer does not have yet
      */
     static void announceAfterAllAnswers(Node loadBalancer, Node backend, MemberDocument announcement) {
-        await().until(() -> loadBalancer.told().announced.containsKey(backend.id()));
+        backend.membership().announce(announcement);
+        awaitAnnounced(loadBalancer, backend, announcement);
         // It asks no more now, and messages keep their order.
         loadBalancer
                 .membership()
                 .reportProgress(backend.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         await().until(() -> backend.told().progress.containsKey(loadBalancer.id()));
-        backend.membership().announce(announcement);
-        awaitAnnounced(loadBalancer, backend, announcement);
+        backend.membership().reportCondition(new BackendCondition(Optional.empty(), Set.of("last"), Optional.empty()));
+        await().until(() -> loadBalancer.told().conditions.containsKey(backend.id()));
     }
 
     /** A message of JGroups' membership protocol that has a view and no digest. */

@@ -391,7 +391,8 @@ public final class Listeners {
         acceptIfAllowed();
     }
 
-    private boolean accepting() {
+    /** Returns whether the listeners accept connections, instead of leaving them to the backlog or to another process. */
+    public boolean accepting() {
         return !paused && !held;
     }
 

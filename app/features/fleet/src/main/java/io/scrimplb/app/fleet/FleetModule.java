@@ -91,6 +91,11 @@ public final class FleetModule implements FeatureModule {
             }
 
             @Override
+            public void takingOver() {
+                parents.takeOver();
+            }
+
+            @Override
             public void backendsChanged() {
                 parents.follow();
             }

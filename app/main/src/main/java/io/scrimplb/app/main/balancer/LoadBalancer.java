@@ -180,6 +180,12 @@ public final class LoadBalancer implements RunningRole {
         core.roster().replaced(runs, Roster.REPLACEMENT.plus(core.drainTime()));
     }
 
+    /** Starts accepting clients on the sockets of the load balancer that this one replaces. Call before that one drains. */
+    public void acceptClients() {
+        proxy.handover().accept();
+        core.extensions().forEach(BalancerExtension::takingOver);
+    }
+
     /** Returns this member's address in the cluster. */
     public InetSocketAddress clusterAddress() {
         return core.cluster().address();

@@ -224,7 +224,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 }
                 awaitFirstChecks(next);
             }
-            next.proxy().handover().accept();
+            next.acceptClients();
             DatagramHandover datagrams = before.hasEnded()
                     ? DatagramHandover.NONE
                     : before.dismiss(next.proxy().handover().shared());
@@ -457,7 +457,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
         if (done) {
             running = next;
-            next.proxy().handover().accept();
+            next.acceptClients();
             Set<ListenAddress> served = next.proxy().handover().shared();
             next.proxy()
                     .handover()

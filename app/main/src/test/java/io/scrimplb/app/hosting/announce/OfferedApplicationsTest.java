@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.announce;
 
 import static io.scrimplb.app.main.BuiltModules.FILES;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.main.ScrimpModules;
@@ -20,6 +21,7 @@ import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +96,19 @@ final class OfferedApplicationsTest {
         records = List.of(answer);
         lookups.advance(WatchedHosts.PAUSE);
         return announcement.current().applications().get(0).host();
+    }
+
+    @Test
+    void theStartWaitsForTheAddressOfAHostNameButNotForEver() throws IOException {
+        records = List.of("127.0.0.7");
+        add("api", "\"address\": \"nas.lan:80\"");
+
+        announcement.awaitHosts(Duration.ZERO);
+        assertThat(announcement.current().applications().get(0).hasPort()).isFalse();
+
+        lookups.advance(Duration.ZERO);
+        announcement.awaitHosts(PATIENCE);
+        assertThat(announcement.current().applications().get(0).host()).isEqualTo("127.0.0.7");
     }
 
     @Test

@@ -84,6 +84,9 @@ public interface BalancerExtension {
         return List.of();
     }
 
+    /** Called when this load balancer has begun to accept the clients of another, which has yet to drain. May block briefly. */
+    default void takingOver() {}
+
     /** Called when another process has taken over and this process starts draining. */
     default void replaced() {}
 

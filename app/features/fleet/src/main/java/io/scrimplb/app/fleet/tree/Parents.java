@@ -2,6 +2,10 @@ package io.scrimplb.app.fleet.tree;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.Inquiry;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CountDownLatch;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.model.application.Announcement;
@@ -75,8 +79,8 @@ public final class Parents implements Feature {
      */
     private static final int POLL_MILLIS = 100;
 
-    /** At shutdown, how long to wait for the parent load balancers to stop sending requests here. */
-    private static final Duration GOODBYE = Duration.ofSeconds(2);
+    /** How long to wait for the parent load balancers to react to a takeover or a shutdown. */
+    private static final Duration ANSWERS = Duration.ofSeconds(2);
 
     /**
      * Maximum number of attempts to open the ports for the parent load balancers. If a chosen port is already in use,
@@ -108,15 +112,15 @@ public final class Parents implements Feature {
 
     /**
      * The applications and ports to announce to the parents, or null until the proxy first opens its ports.
-     *
-     * <p>No announcement is sent while this is null. Sending an empty one just after a restart would make the parents
-     * drop this load balancer's applications.
      */
     private volatile @Nullable Served served;
 
     private volatile @Nullable Membership membership;
     private volatile @Nullable AddressWatcher addressWatcher;
     private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
+
+    /** Counts the parents that have yet to answer {@link #takeOver}. */
+    private volatile CountDownLatch applied = new CountDownLatch(0);
 
     /**
      * Guards the addresses of the parent load balancers. A separate lock keeps cluster threads from blocking while an
@@ -278,9 +282,31 @@ public final class Parents implements Feature {
         return Duration.ofMillis(POLL_MILLIS + ThreadLocalRandom.current().nextInt(POLL_MILLIS));
     }
 
+    /**
+     * Announces the applications at once, and waits until the parents use them. Call this when taking over from another
+     * process, before that one closes its tunnels.
+     */
+    public void takeOver() {
+        Membership joined = Objects.requireNonNull(membership, "not joined");
+        announceChanges(own.get().view().self(), joined);
+        List<Member> parents = joined.view().loadBalancers();
+        var unanswered = new CountDownLatch(parents.size());
+        applied = unanswered;
+        parents.forEach(parent -> joined.inquire(parent.id(), new Inquiry(1, Inquiry.Question.APPLIED, "", "")));
+        try {
+            var unused = unanswered.await(ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Announces nothing until the proxy accepts clients. The first announcement replaces that of the previous process,
+     * and until then the plan may be incomplete, or this process may fail to take over.
+     */
     private synchronized void announceChanges(Member self, Membership parents) {
         Served now = served;
-        if (ended || now == null) {
+        if (ended || now == null || !proxy.isAccepting()) {
             return;
         }
         // Allow connections from the parents' addresses before announcing applications, so that their first requests
@@ -423,6 +449,11 @@ public final class Parents implements Feature {
         @Override
         public void progressed(Member parent, DrainProgress progress) {
             drains.progressed(parent, progress);
+        }
+
+        @Override
+        public void placed(Placement placement) {
+            applied.countDown();
         }
 
         @Override

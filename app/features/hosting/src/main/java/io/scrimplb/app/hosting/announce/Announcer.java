@@ -52,6 +52,9 @@ public final class Announcer implements Feature, MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Announcer.class);
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
+    /** How long the start waits for the name servers. After that, an endpoint is announced as soon as it has an address. */
+    private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(2);
+
     /** Delivers announcements to the load balancers. Implementations must not block. */
     public interface Audience {
         /** Returns the cluster membership, or empty before startup. */
@@ -125,6 +128,8 @@ public final class Announcer implements Feature, MembershipEvents {
                 }
             });
         }
+        // The first announcement replaces that of the previous process, which had the addresses of these names.
+        offered.awaitHosts(LOOKUP_LIMIT);
     }
 
     /** Returns the container, file or flag that defines an endpoint, for messages. */

@@ -18,10 +18,12 @@ import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.planner.LocalUpstream;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.transport.Prober;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -197,6 +199,12 @@ final class OfferedApplications {
                 changed.run();
             }
         });
+    }
+
+    /** Waits up to {@code limit} until each host name has been looked up once, and takes over the addresses. */
+    void awaitHosts(Duration limit) {
+        var unused = TimeLimit.awaitOrElse(hosts.firstLookups().thenApply(done -> true), limit, false);
+        merge();
     }
 
     void close() {
