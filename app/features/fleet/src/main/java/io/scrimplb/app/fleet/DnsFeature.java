@@ -158,8 +158,12 @@ public final class DnsFeature implements Feature, OwnNameServers {
      * ready: the proxy, the name server, or both.
      */
     public boolean canServe() {
-        boolean onlyDns = dns.server().isPresent() && !dns.handOut();
-        return (onlyDns || ready.getAsBoolean()) && (service == null || service.canAnswer());
+        return (isOnlyNameServer() || ready.getAsBoolean()) && (service == null || service.canAnswer());
+    }
+
+    /** Returns whether this load balancer answers DNS queries, but only with the addresses of others. */
+    public boolean isOnlyNameServer() {
+        return dns.server().isPresent() && !dns.handOut();
     }
 
     /** Returns true if the name server has opened its port or no name server is configured. */

@@ -25,6 +25,7 @@ import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
+import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -86,8 +87,13 @@ public final class FleetModule implements FeatureModule {
         balancer.setSpecTarget(parents::apply);
         balancer.extend(new BalancerExtension() {
             @Override
-            public boolean hasParents() {
-                return true;
+            public boolean moveClients() {
+                return !parents.announceDeparture();
+            }
+
+            @Override
+            public void awaitMovedClients(Duration limit) {
+                parents.awaitMovedClients(limit);
             }
 
             @Override
@@ -116,6 +122,11 @@ public final class FleetModule implements FeatureModule {
         balancer.add(FeatureGroup.DNS, dns);
         balancer.add(FeatureGroup.DNS_EXPIRY, Feature.onLeave(dns::awaitResolvers));
         balancer.extend(new BalancerExtension() {
+            @Override
+            public boolean expectsClients() {
+                return !dns.isOnlyNameServer();
+            }
+
             @Override
             public List<String> portsNotOpen() {
                 return dns.isOpen() ? List.of() : List.of("the DNS port is not open");

@@ -19,6 +19,7 @@ import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.StandIns;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.condition.WakeRelay;
 import io.scrimplb.app.routing.control.ControlStatus;
@@ -228,9 +229,15 @@ public final class LoadBalancer implements RunningRole {
      */
     @Override
     public boolean drain() {
-        boolean alone = !features.isReleased() && core.cluster().isOnlyBalancer();
-        if (alone && core.extensions().stream().noneMatch(BalancerExtension::hasParents)) {
-            return drainAlone();
+        if (!features.isReleased()) {
+            boolean moved = true;
+            for (BalancerExtension extension : core.extensions()) {
+                moved &= extension.moveClients();
+            }
+            StandIns.Coverage peers = core.standIns().ask();
+            if (!moved || peers != StandIns.Coverage.ALL_APPLICATIONS) {
+                return drainAlone(peers != StandIns.Coverage.NOTHING);
+            }
         }
         features.leave();
         if (features.isReleased()) {
@@ -245,33 +252,43 @@ public final class LoadBalancer implements RunningRole {
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
 
-        boolean clean = proxy.drain(limit, alone);
+        boolean clean = proxy.drain(limit, false);
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
+        return drainExtensions(start + limit.toNanos()) && clean;
+    }
+
+    private boolean drainExtensions(long deadlineNanos) {
+        boolean clean = true;
         for (BalancerExtension extension : core.extensions()) {
-            clean &= extension.drain(limit.minusNanos(System.nanoTime() - start));
+            clean &= extension.drain(Duration.ofNanos(deadlineNanos - System.nanoTime()));
         }
         return clean;
     }
 
     /**
-     * Shuts down a load balancer that no other can stand in for. Its sites are offline from the moment it closes its ports,
+     * Shuts down a load balancer that no other can stand in for. Some sites are offline from the moment it closes its ports,
      * so it does so last, after the requests that are now in flight have ended.
+     *
+     * @param peersServe whether other load balancers have clients, whose requests may be in this process's tunnels
      */
-    private boolean drainAlone() {
+    private boolean drainAlone(boolean peersServe) {
         Duration limit = core.drainTime();
         log.info("draining: serving until the requests in flight have ended, for up to {} s", limit.toSeconds());
         core.readiness().leave();
         long start = System.nanoTime();
         boolean clean = proxy.awaitRequestsInFlight(limit);
+        for (BalancerExtension extension : core.extensions()) {
+            extension.awaitMovedClients(limit.minusNanos(System.nanoTime() - start));
+        }
         features.leave();
         proxy.members().abandonHolds();
         clean &= proxy.drainRequests(LAST_REQUESTS, limit.minusNanos(System.nanoTime() - start));
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
-        return clean;
+        return (!peersServe || drainExtensions(start + limit.toNanos())) && clean;
     }
 
     /**

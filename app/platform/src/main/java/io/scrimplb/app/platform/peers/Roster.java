@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +71,8 @@ public final class Roster implements AutoCloseable {
     private final KnownBalancers known = new KnownBalancers();
     private final PeerClocks clocks = new PeerClocks();
     private final Map<Entry, Worker.Scheduled> expiries = new HashMap<>();
+    private final Set<String> orchestrators = new HashSet<>();
+    private boolean servesClients = true;
     private List<Entry> saved = List.of();
     private BooleanSupplier missesSeed = () -> false;
     private Duration drainTime = Duration.ZERO;
@@ -91,7 +94,7 @@ public final class Roster implements AutoCloseable {
         exchange.open(null);
     }
 
-    /** Returns whether the saved roster has another load balancer, or cannot be read and so may have one. Blocks. */
+    /** Returns whether the saved roster has another load balancer that serves clients, or cannot be read and so may have one. Blocks. */
     public static boolean mayKnowOthers(StateDirectory state) {
         try {
             Optional<String> text = state.below(SavedStates.DIRECTORY).read(FILE);
@@ -99,7 +102,9 @@ public final class Roster implements AutoCloseable {
                 return false;
             }
             RosterMessage last = RosterMessage.CODEC.decoder().decode(text.get());
-            return last.entries().stream().anyMatch(entry -> KnownBalancers.isOther(entry, last.self()));
+            return last.entries().stream()
+                    .filter(entry -> !last.orchestrators().contains(entry.address()))
+                    .anyMatch(entry -> KnownBalancers.isOther(entry, last.self()));
         } catch (IOException | RuntimeException reportedByOpen) {
             return true;
         }
@@ -107,6 +112,17 @@ public final class Roster implements AutoCloseable {
 
     private synchronized void restore(RosterMessage last) {
         known.restore(last);
+        orchestrators.addAll(last.orchestrators());
+    }
+
+    /** Sets whether this process opens ports for clients, which an orchestrator does not. Call before {@link #open}. */
+    public synchronized void setServesClients(boolean serves) {
+        servesClients = serves;
+    }
+
+    /** Returns whether a peer has said, now or in an earlier run, that it serves no clients. */
+    public synchronized boolean isOrchestrator(Member peer) {
+        return orchestrators.contains(address(peer));
     }
 
     /**
@@ -154,6 +170,13 @@ public final class Roster implements AutoCloseable {
     private synchronized void received(Member from, RosterMessage message) {
         clocks.setAhead(address(from), Duration.ofMillis(message.clockMillis() - clock.millis()));
         known.mergeAll(message.entries());
+        boolean changed = message.orchestrators().contains(message.self())
+                ? orchestrators.add(address(from))
+                : orchestrators.remove(address(from));
+        if (changed) {
+            // Force a save.
+            saved = List.of();
+        }
         if (message.drainMillis() > 0) {
             draining.addPeer(from, Duration.ofMillis(message.drainMillis()));
         }
@@ -203,7 +226,11 @@ public final class Roster implements AutoCloseable {
     }
 
     private synchronized RosterMessage message() {
-        return new RosterMessage(known.self(), clock.millis(), drainTime.toMillis(), known.entries());
+        List<String> withoutClients = known.entries().stream()
+                .map(Entry::address)
+                .filter(address -> address.equals(known.self()) ? !servesClients : orchestrators.contains(address))
+                .toList();
+        return new RosterMessage(known.self(), clock.millis(), drainTime.toMillis(), known.entries(), withoutClients);
     }
 
     /** Returns the sorted names of the load balancers in the cluster, including this one. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.peers;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -16,13 +17,15 @@ import java.util.List;
  * @param self the cluster address of the sender
  * @param clockMillis the sender's wall clock time in epoch milliseconds
  * @param drainMillis if the sender is stopping, how long it may still have requests in flight; otherwise 0
+ * @param orchestrators the addresses of the entries that run {@code scrimp orchestrator}, and so serve no clients
  */
 record RosterMessage(
         String self,
         @JsonProperty("clock") long clockMillis,
         @JsonProperty("drain") @JsonInclude(NON_DEFAULT) long drainMillis,
 
-        @JsonProperty("load-balancers") List<Entry> entries) {
+        @JsonProperty("load-balancers") List<Entry> entries,
+        @JsonInclude(NON_EMPTY) List<String> orchestrators) {
     static final Codec<RosterMessage> CODEC = Codec.of(RosterMessage.class);
 
     private static final int MAX_TEXT_CHARS = 200;

@@ -14,7 +14,7 @@ final class RosterHistoryTest {
                         number -> {
                             var entry = new RosterMessage.Entry(
                                     "192.0.2.1:" + number, "x" + number, 0, RosterMessage.State.ACTIVE);
-                            var message = new RosterMessage("", process.clock.millis(), 0, List.of(entry));
+                            var message = new RosterMessage("", process.clock.millis(), 0, List.of(entry), List.of());
                             process.peers.received(
                                     process.member(),
                                     "roster",

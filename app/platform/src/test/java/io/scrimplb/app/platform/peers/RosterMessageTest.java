@@ -15,6 +15,6 @@ class RosterMessageTest {
         RosterMessage.Entry other = new RosterMessage.Entry("b:1", "b", 2, RosterMessage.State.ACTIVE);
 
         assertThat(RosterMessage.CODEC.decoder().decode(saved))
-                .isEqualTo(new RosterMessage("a:1", 5, 0, List.of(other)));
+                .isEqualTo(new RosterMessage("a:1", 5, 0, List.of(other), List.of()));
     }
 }

@@ -26,7 +26,7 @@ public final class Rosters {
     public static void save(Path stateDirectory, String peerState) throws IOException {
         var self = new Entry("127.0.0.1:1", "self", 0, State.ACTIVE);
         var peer = new Entry("127.0.0.1:2", "peer", 0, State.valueOf(peerState));
-        var roster = new RosterMessage(self.address(), 0, 0, List.of(self, peer));
+        var roster = new RosterMessage(self.address(), 0, 0, List.of(self, peer), List.of());
         new StateDirectory(stateDirectory)
                 .below(SavedStates.DIRECTORY)
                 .write(Roster.FILE, RosterMessage.CODEC.encoder().apply(roster));

@@ -121,6 +121,7 @@ public final class BalancerCore {
     private final FeatureContext context = new FeatureContext();
     private final Routing routing;
     private final Readiness readiness;
+    private final StandIns standIns;
     private final TunnelledBackends tunnels;
     private final FirstCatchUp firstCatchUp;
     private final Features features = new Features(FeatureGroup.BALANCER_ORDER);
@@ -162,6 +163,7 @@ public final class BalancerCore {
         this.files = new SavedStates(state, Worker::named);
         var watch = new ConfigurationWatch(loaded, Role.LOAD_BALANCER, Optional.of(files));
         this.roster = new Roster(peers, files, Worker.named("roster"), clock);
+        roster.setServesClients(listen.open());
         var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
         this.cluster = createMembership(loaded, credentials);
         this.access = new AccessControl(credentials, identity, roster, cluster::joined);
@@ -212,6 +214,7 @@ public final class BalancerCore {
         var delivery = new CertificateDelivery(control, this::certificatesNotReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        this.standIns = new StandIns(peers, routing::registry, this::servesClients, Worker.named("stand-ins"));
         this.tunnels = new TunnelledBackends(proxy, control);
         this.firstCatchUp = new FirstCatchUp(
                 identity.name(),
@@ -336,7 +339,7 @@ public final class BalancerCore {
                 firstCatchUp,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
-        add(new ClosedRouteResource(this::closedRoutes), losses);
+        add(new ClosedRouteResource(this::closedRoutes), losses, standIns);
         add(FeatureGroup.ROUTING, routing);
         add(FeatureGroup.STATUS, status, credentialProblems);
         add(FeatureGroup.STATUS, revocations(credentials, leases), api(rollouts, leases, uncovered));
@@ -490,6 +493,15 @@ public final class BalancerCore {
     /** Returns whether this load balancer can serve clients. */
     public boolean isReady() {
         return readiness.notReady().isEmpty();
+    }
+
+    private boolean servesClients() {
+        return listen.open() && isReady() && extensions.stream().allMatch(BalancerExtension::expectsClients);
+    }
+
+    /** Returns the feature that asks the other load balancers whether they could serve this one's clients. */
+    public StandIns standIns() {
+        return standIns;
     }
 
     /** Returns whether this process is taking over from another process. */

@@ -90,10 +90,23 @@ public interface BalancerExtension {
     /** Called when another process has taken over and this process starts draining. */
     default void replaced() {}
 
-    /** Returns whether load balancers outside the cluster can send the clients elsewhere when this one stops. */
-    default boolean hasParents() {
-        return false;
+    /** Returns false if this load balancer is set up so that no clients are sent to it. */
+    default boolean expectsClients() {
+        return true;
     }
+
+    /**
+     * Asks the load balancers outside the cluster to send their clients elsewhere, because this one is stopping. May
+     * block briefly.
+     *
+     * @return false if they have nowhere else to send some of them
+     */
+    default boolean moveClients() {
+        return true;
+    }
+
+    /** Blocks until the clients that {@link #moveClients} has moved have ended their requests and sessions here. */
+    default void awaitMovedClients(Duration limit) {}
 
     /**
      * Blocks until the extension's in-flight requests have finished. Called after the proxy's requests have finished.

@@ -334,9 +334,13 @@ public final class ClusterMembership implements Feature {
         return ClusterSetup.threads(membership);
     }
 
-    /** Returns whether the cluster has no other load balancer at present. */
-    public boolean isOnlyBalancer() {
-        return count(Role.LOAD_BALANCER) <= 1;
+    /** Returns whether the cluster has no other load balancer at present, not counting standalone orchestrators. */
+    boolean isOnlyBalancer() {
+        return membership().stream()
+                .map(Membership::view)
+                .flatMap(view -> view.loadBalancers().stream()
+                        .filter(member -> !member.id().equals(view.self().id())))
+                .allMatch(roster::isOrchestrator);
     }
 
     /** Removes our address from the seed list and leaves the cluster. */

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Collects the load balancers' responses when this backend asks them to drain its applications or to hold back client
@@ -127,6 +128,14 @@ public final class DrainTracker {
             }
         }
         return new FleetUsage(usage, unanswered, List.copyOf(unreachable));
+    }
+
+    /** Waits up to {@code limit} until the status meets a condition. */
+    public synchronized void await(Predicate<DrainStatus> condition, Duration limit) throws InterruptedException {
+        long end = System.nanoTime() + limit.toNanos();
+        for (long left = limit.toNanos(); left > 0 && !condition.test(status()); left = end - System.nanoTime()) {
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+        }
     }
 
     /**

@@ -98,10 +98,16 @@ public record RegistryStatus(
 
     /** Returns the number of applications that have both a route and an endpoint. */
     public int served() {
-        return (int) applications.stream()
+        return servedNames().size();
+    }
+
+    /** Returns the names of the applications that have both a route and an endpoint. */
+    public List<String> servedNames() {
+        return applications.stream()
                 .filter(application -> !application.routes().isEmpty()
                         && !application.endpoints().isEmpty())
-                .count();
+                .map(ApplicationStatus::name)
+                .toList();
     }
 
     /**

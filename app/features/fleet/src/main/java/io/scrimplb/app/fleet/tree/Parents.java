@@ -2,10 +2,6 @@ package io.scrimplb.app.fleet.tree;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.membership.Placement;
-import io.scrimplb.membership.Inquiry;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CountDownLatch;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.model.application.Announcement;
@@ -30,6 +26,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.ConditionReports;
+import io.scrimplb.app.routing.condition.DrainStatus;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
@@ -37,9 +34,11 @@ import io.scrimplb.app.routing.tunnel.OutboundTunnels;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.ProxyEngine;
@@ -56,7 +55,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -374,36 +376,53 @@ public final class Parents implements Feature {
     }
 
     /**
-     * Leaves the parent cluster gracefully. Announces the shutdown first, and waits for the parents to stop sending
-     * requests.
+     * Tells the parents that this load balancer is stopping, so that they prefer other children, and waits briefly for
+     * their answers. Only the first call does so.
+     *
+     * @return whether a parent has no other endpoint for one of the applications, and so keeps sending requests here
      */
-    @Override
-    public void leave() {
+    public boolean announceDeparture() {
         Membership joined = membership;
-        if (joined == null) {
-            return;
+        if (joined != null && sayGoodbye(joined)) {
+            new ConditionReports(condition -> {
+                        drains.setRequest(condition.drain());
+                        joined.reportCondition(condition);
+                    })
+                    .leave();
+            await(status -> status.unanswered().isEmpty(), ANSWERS);
         }
-        synchronized (this) {
-            ended = true;
-            joined.announce(AnnouncementCodec.encode(new Announcement(
-                    current.revision() + 1,
-                    current.advertiseAddress(),
-                    current.applications(),
-                    true,
-                    config.tunnel())));
+        return !drains.status().needed().isEmpty();
+    }
+
+    /** Returns false if the announcements had already ended. */
+    private synchronized boolean sayGoodbye(Membership joined) {
+        if (ended) {
+            return false;
         }
-        new ConditionReports(condition -> {
-                    drains.setRequest(condition.drain());
-                    joined.reportCondition(condition);
-                })
-                .leave();
+        ended = true;
+        joined.announce(AnnouncementCodec.encode(new Announcement(
+                current.revision() + 1, current.advertiseAddress(), current.applications(), true, config.tunnel())));
+        return true;
+    }
+
+    /** Waits until the parents have no request or session here for the applications that they now send elsewhere. */
+    public void awaitMovedClients(Duration limit) {
+        await(status -> status.needed().containsAll(status.inFlight().keySet()), limit);
+    }
+
+    private void await(Predicate<DrainStatus> condition, Duration limit) {
         try {
-            // Wait for the parents to stop sending requests. The tunnels stay open meanwhile, so that requests in
-            // flight can finish.
-            drains.awaitLeave(GOODBYE, () -> false);
+            drains.await(condition, limit);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Leaves the parent cluster gracefully. The tunnels stay open, so that requests in flight can finish. */
+    @Override
+    public void leave() {
+        var unused = announceDeparture();
+        awaitMovedClients(ANSWERS);
         release();
     }
 

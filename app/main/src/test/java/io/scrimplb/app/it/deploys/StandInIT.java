@@ -1,0 +1,291 @@
+package io.scrimplb.app.it.deploys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Load;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.SessionHost;
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.it.rig.WebSocketClient;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.handover.HandoverState;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A load balancer stops while a WebSocket is open. It may refuse clients while it waits only if another serves them. */
+@Tag(Part.SCENARIOS)
+class StandInIT {
+    private static final String HOST = "chat.test";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private int application;
+    private int started;
+
+    private record Started(LoadBalancer balancer, int port, Path file, Path state) {}
+
+    @BeforeEach
+    void startApplication() throws IOException {
+        application = rig.closing(TestEndpoint.of((request, in, out) -> SessionHost.answer("web", request, in, out)))
+                .port();
+    }
+
+    @Test
+    void aPeerStandsIn() throws Exception {
+        Started stopping = start("main", serving("chat"));
+        awaitReady(start("main", serving("chat")));
+
+        assertWaitsForWebSocket(stopping, stopping);
+    }
+
+    @Test
+    void anOrchestratorDoesNotStandIn() throws Exception {
+        Started stopping = start("main", serving("chat"));
+        awaitReady(start("main", serving("chat"), ListenDefaults.closed()));
+
+        assertStopsAsALoneOne(stopping, stopping);
+    }
+
+    @Test
+    void aPeerThatIsOnlyANameServerDoesNotStandIn() throws Exception {
+        Started stopping = start("main", serving("chat"));
+        awaitReady(start(
+                "main",
+                serving("chat")
+                        .andThen(config -> settings(config)
+                                .putObject("dns")
+                                .put("zone", "lb.example.com")
+                                .put("address", "127.0.0.1:" + Ports.any())
+                                .put("hand-out", false))));
+
+        assertStopsAsALoneOne(stopping, stopping);
+    }
+
+    @Test
+    void aPeerThatLacksAnApplicationDoesNotStandIn() throws Exception {
+        Started stopping = start("main", serving("chat", "blog"));
+        awaitReady(start("main", serving("blog")));
+
+        assertStopsAsALoneOne(stopping, stopping);
+    }
+
+    @Test
+    void aPeerThatHasNotFinishedItsStartDoesNotStandIn() throws Exception {
+        Started stopping = start("main", serving("chat"));
+
+        start("main", serving("chat"), listen(), beforeItIsReady -> assertStopsAsALoneOne(stopping, stopping));
+    }
+
+    @Test
+    void theOnlyLoadBalancerOfAChildStopsAsALoneOne() throws Exception {
+        Started parent = start("top", config -> {});
+        Started child = start("leaf", serving("chat").andThen(below("top")));
+
+        assertStopsAsALoneOne(child, parent);
+    }
+
+    @Test
+    void aParentStopsAsALoneOneDespiteItsChildren() throws Exception {
+        Started parent = start("top", config -> {});
+        start("leaf", serving("chat").andThen(below("top")));
+
+        assertStopsAsALoneOne(parent, parent);
+    }
+
+    @Test
+    void aPeerThatTheParentsDoNotKnowDoesNotStandIn() throws Exception {
+        Started parent = start("top", config -> {});
+        Started child = start("leaf", serving("chat").andThen(below("top")));
+        awaitReady(start("leaf", serving("chat")));
+
+        assertStopsAsALoneOne(child, parent);
+    }
+
+    @Test
+    void aPeerStandsInForAChild() throws Exception {
+        Started parent = start("top", config -> {});
+        Started child = start("leaf", serving("chat").andThen(below("top")));
+        Waiting.routed(parent.port(), HOST, "web");
+        WebSocketClient session = rig.closing(new WebSocketClient(parent.port(), HOST));
+        awaitReady(start("leaf", serving("chat").andThen(below("top"))));
+        awaitHealthyEndpoints(parent, 2);
+
+        assertThat(child.balancer().drain()).as("ended before the timeout").isFalse();
+        assertThat(session.echoes()).isTrue();
+    }
+
+    @Test
+    void aChildKeepsServingWhileItWaitsForSessionsThatAnotherChildCouldTake() throws Exception {
+        Started parent = start("top", config -> {});
+        Started child = start(
+                "leaf",
+                serving("chat", "blog")
+                        .andThen(below("top"))
+                        .andThen(
+                                config -> settings(config).putObject("timeouts").put("drain", "1h")));
+        Waiting.routed(parent.port(), HOST, "web");
+        WebSocketClient session = rig.closing(new WebSocketClient(parent.port(), HOST));
+        start("other-leaf", serving("chat").andThen(below("top")));
+        awaitHealthyEndpoints(parent, 2);
+
+        Future<Boolean> stop = stopInBackground(child);
+        try (Load load = new Load(parent.port(), "blog.test", 50)) {
+            Waiting.until("the stop has lasted for seconds", () -> load.answered() > 200);
+            assertThat(load.failures()).isEmpty();
+        }
+        assertThat(HttpClientConnection.get(child.port(), HOST, "/").status()).isEqualTo(200);
+        assertThat(session.echoes()).isTrue();
+
+        session.close();
+        assertThat(stop.get()).isTrue();
+    }
+
+    @Test
+    void clientsWaitForAStartBesideAnOrchestrator() throws Exception {
+        start("main", config -> {}, ListenDefaults.closed());
+        int clusterPort = Ports.any();
+        Started first = start("main", serving("chat").andThen(config -> config.put("port", clusterPort)));
+        awaitReady(first);
+        first.balancer().drain();
+        first.balancer().close();
+
+        assertThat(Roster.mayKnowOthers(new StateDirectory(first.state()))).isFalse();
+        rig.closing(LoadBalancer.start(
+                Site.load(first.file(), Role.LOAD_BALANCER),
+                listen(),
+                HandoverState.NONE,
+                false,
+                proxy -> assertThat(proxy.boundListeners()).isNotEmpty()));
+    }
+
+    /** A lone load balancer does not wait for WebSockets, so its drain does not time out. */
+    private void assertStopsAsALoneOne(Started stopping, Started entrance) {
+        assertThat(drainWithWebSocket(stopping, entrance))
+                .as("ended before the timeout")
+                .isTrue();
+    }
+
+    private void assertWaitsForWebSocket(Started stopping, Started entrance) {
+        assertThat(drainWithWebSocket(stopping, entrance))
+                .as("ended before the timeout")
+                .isFalse();
+    }
+
+    private boolean drainWithWebSocket(Started stopping, Started entrance) {
+        Waiting.routed(entrance.port(), HOST, "web");
+        try (WebSocketClient session = new WebSocketClient(entrance.port(), HOST)) {
+            assertThat(session.echoes()).isTrue();
+            return stopping.balancer().drain();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static Future<Boolean> stopInBackground(Started stopping) {
+        var stop = new FutureTask<>(stopping.balancer()::drain);
+        Thread thread = new Thread(stop, "stop");
+        thread.setDaemon(true);
+        thread.start();
+        return stop;
+    }
+
+    private static void awaitReady(Started started) {
+        Waiting.until(
+                "it is ready, and has met the other",
+                () -> started.balancer().notReady().isEmpty()
+                        && started.balancer().status().registry().otherMembers() > 0);
+    }
+
+    private static void awaitHealthyEndpoints(Started parent, int count) {
+        Waiting.until(
+                "the parent can use both",
+                () -> parent.balancer().proxy().traffic().conditions().stream()
+                                .filter(upstream -> upstream.application().equals("chat"))
+                                .flatMap(upstream -> upstream.endpoints().stream())
+                                .filter(endpoint -> endpoint.facts().isEmpty())
+                                .count()
+                        == count);
+    }
+
+    private Consumer<ObjectNode> serving(String... names) {
+        return config -> {
+            for (String name : names) {
+                ObjectNode own = settings(config).withArray("static-backends").addObject();
+                own.put("name", name).putArray("domains").add(name + ".test");
+                own.putArray("addresses").add("127.0.0.1:" + application);
+            }
+        };
+    }
+
+    private Consumer<ObjectNode> below(String parents) {
+        return config -> settings(config)
+                .putObject("parents")
+                .put("provider", "file")
+                .put("cluster-name", parents)
+                .put("bind-address", "127.0.0.1")
+                .put("port", 0)
+                .put("ports", (20_000 + 1_000 * started) + "-" + (20_999 + 1_000 * started))
+                .putObject("provider-config")
+                .put("path", directory.resolve(parents).resolve("seeds.json").toString());
+    }
+
+    private static ObjectNode settings(ObjectNode config) {
+        return config.withObjectProperty("load-balancer-config");
+    }
+
+    private static ListenDefaults listen() {
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), Ports.listen(), Ports.listen());
+    }
+
+    private Started start(String cluster, Consumer<ObjectNode> change) throws Exception {
+        return start(cluster, change, listen());
+    }
+
+    private Started start(String cluster, Consumer<ObjectNode> change, ListenDefaults listen) throws Exception {
+        return start(cluster, change, listen, proxy -> {});
+    }
+
+    private Started start(
+            String cluster, Consumer<ObjectNode> change, ListenDefaults listen, Consumer<ProxyEngine> warmUp)
+            throws Exception {
+        Site site = new Site(rig, Files.createDirectories(directory.resolve(cluster)));
+        String name = "lb" + ++started;
+        Path state = directory.resolve(name);
+        ObjectNode config = site.member(0).put("cluster-name", cluster);
+        settings(config)
+                .put("state-dir", state.toString())
+                .putObject("timeouts")
+                .put("drain", "3s");
+        change.accept(config);
+        Path file = site.write(name + ".json", config);
+        LoadBalancer balancer = rig.closing(
+                LoadBalancer.start(Site.load(file, Role.LOAD_BALANCER), listen, HandoverState.NONE, false, warmUp));
+        Waiting.until("it can be found", () -> Files.exists(site.seedFile()));
+        return new Started(balancer, listen.port(), file, state);
+    }
+}
