@@ -334,12 +334,10 @@ const visits = {
     assert.equal(await framingOf(openStream(session, 'GET', '/events')), 'open');
   },
   async clientKeys() {
-    for (const name of Object.keys(KEYS)) {
-      for (const maxVersion of ['TLSv1.3', 'TLSv1.2']) {
-        console.log(name, maxVersion);
-        await framingOf(openStream(await openSession({ ...identity(`client-${name}`), maxVersion }), 'GET', '/echo').end());
-      }
-    }
+    const answer = async name => text(openStream(await openSession(identity(`client-${name}`)), 'GET', '/upload').end('admitted'));
+    assert.equal(await answer('p256'), 'admitted');
+    assert.match(await answer('ed25519'), /not Ed25519 or P-521/);
+    assert.match(await answer('p521'), /not Ed25519 or P-521/);
   },
   request: () => get('/echo'),
   lateAnswer: () => get('/wait/90000'),

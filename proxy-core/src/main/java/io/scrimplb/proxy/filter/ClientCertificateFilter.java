@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientCertificateFilter implements RequestFilter {
     private static final LocalReply CLEAR_TEXT = refusal("this application requires https and a client certificate");
     private static final LocalReply MISSING = refusal(
-            "this application requires a client certificate - in a browser, its key must be RSA, P-256 or P-384");
+            "this application requires a client certificate - its key must be RSA, P-256 or P-384, not Ed25519 or P-521");
     private static final LocalReply EXPIRED = refusal("the client certificate has expired, or is not valid yet");
     private static final LocalReply UNTRUSTED = refusal("this application does not accept the client certificate");
     private static final LocalReply BELOW_PARENT = new LocalReply(

@@ -15,7 +15,6 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tcp.TcpSession;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
-import io.scrimplb.proxy.tls.CertificateRequest;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.tls.ClientHello;
 import io.scrimplb.proxy.tls.ClientHelloReader;
@@ -192,17 +191,15 @@ final class ClientHelloHandler extends SweepableHandler {
         }
         RouteTable routes = snapshot.routes(listener);
         boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
-        CertificateRequest request = asks ? CertificateRequest.to(hello) : CertificateRequest.NONE;
         String host = Objects.requireNonNullElse(hello.serverName(), "");
         OnDemandCertificates onDemand = certificate.onDemand(host);
         SslHandler engine;
         try {
             engine = onDemand == null
-                    ? certificate.newHandler(ctx.alloc(), request)
-                    : onDemand.newHandler(host, ctx.alloc(), request);
+                    ? certificate.newHandler(ctx.alloc(), asks)
+                    : onDemand.newHandler(host, ctx.alloc(), asks);
             if (engine == null && onDemand != null) {
-                CompletableFuture<Void> issued =
-                        onDemand.issue(host, ClientAddresses.clientKey(ctx.channel()), request);
+                CompletableFuture<Void> issued = onDemand.issue(host, ClientAddresses.clientKey(ctx.channel()), asks);
                 if (issued != null) {
                     awaitCertificate(ctx, issued, bytes);
                     return;

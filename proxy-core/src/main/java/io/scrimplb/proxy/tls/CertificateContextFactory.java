@@ -57,7 +57,7 @@ final class CertificateContextFactory {
      * @param protocols application protocols (ALPN), in order of preference
      */
     SslContext context(CertificateSpec certificate, List<String> protocols) throws SSLException {
-        SslContext context = build(builder(certificate, protocols, engine).sessionCacheSize(MAX_SESSIONS));
+        SslContext context = build(builder(certificate, protocols).sessionCacheSize(MAX_SESSIONS));
         renewTicketKeys(context);
         return context;
     }
@@ -68,12 +68,11 @@ final class CertificateContextFactory {
      * <p>The context does not use the shared session ticket keys. Otherwise, a client could skip the certificate
      * request by resuming a session from another context.
      */
-    SslContext askingContext(CertificateSpec certificate, List<String> protocols, CertificateRequest request) {
-        TlsLibrary library = request == CertificateRequest.ANY_KEY ? TlsLibrary.JDK : engine;
-        SslContextBuilder builder = builder(certificate, protocols, library)
+    SslContext askingContext(CertificateSpec certificate, List<String> protocols) {
+        SslContextBuilder builder = builder(certificate, protocols)
                 .clientAuth(ClientAuth.OPTIONAL)
                 .sessionCacheSize(MAX_SESSIONS_WITH_CHAINS);
-        if (library == TlsLibrary.OPENSSL) {
+        if (engine == TlsLibrary.OPENSSL) {
             builder.option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, ClientCertificate.MAX_CHAIN_BYTES);
         }
         try {
@@ -89,23 +88,23 @@ final class CertificateContextFactory {
      */
     SslContext onDemandContext(CertificateSpec certificate, List<String> protocols) {
         try {
-            return build(builder(certificate, protocols, engine).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
+            return build(builder(certificate, protocols).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
         } catch (SSLException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static SslContextBuilder builder(CertificateSpec certificate, List<String> protocols, TlsLibrary library) {
+    private SslContextBuilder builder(CertificateSpec certificate, List<String> protocols) {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
-        if (library == TlsLibrary.OPENSSL) {
+        if (engine == TlsLibrary.OPENSSL) {
             // Cache the parsed key, which would otherwise be parsed again for each handshake.
             keys = new OpenSslCachingX509KeyManagerFactory(keys);
         }
         SslContextBuilder builder = SslContextBuilder.forServer(keys)
-                .sslProvider(library.provider())
+                .sslProvider(engine.provider())
                 .trustManager(new DeferredTrust())
                 .sessionTimeout(TicketKeys.ROTATION.toSeconds());
-        return TlsParameters.apply(builder, library, protocols);
+        return TlsParameters.apply(builder, engine, protocols);
     }
 
     private static SslContext build(SslContextBuilder builder) throws SSLException {

@@ -133,7 +133,7 @@ public final class CompiledTls {
                         CertificateValidator.names(spec.chain().get(0)),
                         kind,
                         context,
-                        request -> contexts.askingContext(spec, protocols, request),
+                        () -> contexts.askingContext(spec, protocols),
                         spec.issuer().isPresent()
                                 ? new OnDemandCertificates(spec.issuer().get(), contexts, protocols, System::nanoTime)
                                 : null);

@@ -8,7 +8,6 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +56,8 @@ public final class OnDemandCertificates {
     private static final class Issued {
         final CertificateSpec spec;
 
-        final Map<CertificateRequest, SslContext> tcp = new EnumMap<>(CertificateRequest.class);
+        /** The contexts for TCP, keyed by whether they request a client certificate. */
+        final Map<Boolean, SslContext> tcp = new HashMap<>();
 
         volatile @Nullable QuicSslContext quic;
 
@@ -106,9 +106,9 @@ public final class OnDemandCertificates {
 
     /** Creates the TLS handler for a client connection, or returns null if {@link #issue} must be called first. */
     public synchronized @Nullable SslHandler newHandler(
-            String host, ByteBufAllocator allocator, CertificateRequest request) {
+            String host, ByteBufAllocator allocator, boolean asksForCertificate) {
         Issued issued = cache.get(host);
-        return issued == null ? null : tcpContext(issued, request).newHandler(allocator);
+        return issued == null ? null : tcpContext(issued, asksForCertificate).newHandler(allocator);
     }
 
     /**
@@ -117,20 +117,20 @@ public final class OnDemandCertificates {
      * @param client the key of the client's IPv4 address or IPv6 network
      * @return a future that completes once the certificate is cached, or null if a limit prevents issuing it
      */
-    public synchronized @Nullable CompletableFuture<Void> issue(String host, long client, CertificateRequest request) {
+    public synchronized @Nullable CompletableFuture<Void> issue(String host, long client, boolean asksForCertificate) {
         if (cache.containsKey(host)) {
             return CompletableFuture.completedFuture(null);
         }
         if (!pending.containsKey(host) && pending.size() < MAX_ISSUED && admit(new Client(client, false))) {
-            pending.put(host, CompletableFuture.runAsync(() -> issueForTcp(host, request), background));
+            pending.put(host, CompletableFuture.runAsync(() -> issueForTcp(host, asksForCertificate), background));
         }
         return pending.get(host);
     }
 
-    private void issueForTcp(String host, CertificateRequest request) {
+    private void issueForTcp(String host, boolean asksForCertificate) {
         try {
             Issued issued = new Issued(issuer.apply(host));
-            tcpContext(issued, request);
+            tcpContext(issued, asksForCertificate);
             store(host, issued);
         } finally {
             synchronized (this) {
@@ -139,12 +139,12 @@ public final class OnDemandCertificates {
         }
     }
 
-    private SslContext tcpContext(Issued issued, CertificateRequest request) {
+    private SslContext tcpContext(Issued issued, boolean asksForCertificate) {
         return issued.tcp.computeIfAbsent(
-                request,
-                wanted -> wanted == CertificateRequest.NONE
-                        ? contexts.onDemandContext(issued.spec, protocols)
-                        : contexts.askingContext(issued.spec, protocols, wanted));
+                asksForCertificate,
+                asks -> asks
+                        ? contexts.askingContext(issued.spec, protocols)
+                        : contexts.onDemandContext(issued.spec, protocols));
     }
 
     /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */

@@ -9,10 +9,9 @@ import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.CertificateValidator;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,9 +34,9 @@ public final class ServerCertificate {
     private final Set<InetAddress> addresses;
     private final KeyKind kind;
     private final SslContext context;
-    private final Function<CertificateRequest, SslContext> askingFactory;
+    private final Supplier<SslContext> askingFactory;
     private final @Nullable OnDemandCertificates onDemand;
-    private final Map<CertificateRequest, SslContext> asking = new ConcurrentHashMap<>(2);
+    private final AtomicReference<@Nullable SslContext> asking = new AtomicReference<>();
 
     /**
      * @param askingFactory lazily creates the TLS context for handshakes that request a client certificate
@@ -48,7 +47,7 @@ public final class ServerCertificate {
             Set<String> names,
             KeyKind kind,
             SslContext context,
-            Function<CertificateRequest, SslContext> askingFactory,
+            Supplier<SslContext> askingFactory,
             @Nullable OnDemandCertificates onDemand) {
         this.onDemand = onDemand;
         this.askingFactory = askingFactory;
@@ -136,15 +135,27 @@ public final class ServerCertificate {
      * Creates the TLS handler for a client connection. Call this in the same event loop task that looked up the
      * certificate, because a configuration change may release the certificate afterwards.
      */
-    public SslHandler newHandler(ByteBufAllocator allocator, CertificateRequest request) {
-        SslContext chosen =
-                request == CertificateRequest.NONE ? context : asking.computeIfAbsent(request, askingFactory);
-        return chosen.newHandler(allocator);
+    public SslHandler newHandler(ByteBufAllocator allocator, boolean asksForCertificate) {
+        return (asksForCertificate ? asking() : context).newHandler(allocator);
+    }
+
+    private SslContext asking() {
+        SslContext known = asking.get();
+        if (known != null) {
+            return known;
+        }
+        SslContext created = askingFactory.get();
+        SslContext ofOtherLoop = asking.compareAndExchange(null, created);
+        if (ofOtherLoop == null) {
+            return created;
+        }
+        ReferenceCountUtil.release(created);
+        return ofOtherLoop;
     }
 
     void release() {
         ReferenceCountUtil.release(context);
-        asking.values().forEach(ReferenceCountUtil::release);
+        ReferenceCountUtil.release(asking.get());
         if (onDemand != null) {
             onDemand.release();
         }

@@ -29,8 +29,6 @@ import java.util.Map;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applications that need a client certificate, beside others at the same port and with the same server certificate. */
 final class ClientCertificateTest {
@@ -68,10 +66,6 @@ final class ClientCertificateTest {
     }
 
     private static TlsClient showing(CertificateSpec own, String host) {
-        return program(own, host).withoutEd25519();
-    }
-
-    private static TlsClient program(CertificateSpec own, String host) {
         return new TlsClient(
                 TestAuthority.SHARED.server(own), TlsClient.asking(host).how());
     }
@@ -126,31 +120,15 @@ final class ClientCertificateTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"Ed25519", "secp521r1", "secp256r1"})
-    void aClientThatSupportsEd25519MayUseAnyKey(String type) throws Exception {
-        proxy.by(TlsEngine.OPENSSL).start(site(ONLY_STAFF));
-        TlsClient anna = program(STAFF.withKey(type, "anna"), CLOSED);
-        TlsClient stranger = program(new TestAuthority().withKey(type, "anna"), CLOSED);
-
-        for (String version : VERSIONS) {
-            assertThat(get(anna.versions(version), CLOSED, "/").status()).isEqualTo(200);
-            assertThat(closed.next().head().all("X-Client-Subject")).containsExactly("CN=anna");
-            assertThat(get(stranger.versions(version), CLOSED, "/").text()).contains("does not accept");
-        }
-        try (H2Client client = http2(anna)) {
-            assertThat(status(client, CLOSED)).isEqualTo(200);
-        }
-    }
-
+    /** The JDK's library would accept it, but would let any stranger choose handshakes that cost far more time and memory. */
     @Test
-    void aBrowserThatFindsNoSuitableCertificateIsToldWhichKeysWork() throws Exception {
+    void aClientWithAKeyThatBoringSslCannotAcceptIsToldWhichKeysWork() throws Exception {
         proxy.by(TlsEngine.OPENSSL).start(site(ONLY_STAFF));
 
-        RawResponse response = get(TlsClient.asking(CLOSED).withoutEd25519(), CLOSED, "/");
+        RawResponse response = get(showing(STAFF.withKey("Ed25519", "anna"), CLOSED), CLOSED, "/");
 
         assertThat(response.status()).isEqualTo(403);
-        assertThat(response.text()).contains("RSA, P-256 or P-384");
+        assertThat(response.text()).contains("RSA, P-256 or P-384", "Ed25519");
     }
 
     @EveryEngine

@@ -5,13 +5,8 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.security.AlgorithmConstraints;
-import java.security.AlgorithmParameters;
-import java.security.CryptoPrimitive;
-import java.security.Key;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
@@ -37,26 +32,6 @@ record TlsClient(SSLContext context, UnaryOperator<SSLParameters> how) {
 
     TlsClient suites(String... suites) {
         return with(parameters -> parameters.setCipherSuites(suites));
-    }
-
-    /** Offers no Ed25519 signatures, like a browser. */
-    TlsClient withoutEd25519() {
-        return with(parameters -> parameters.setAlgorithmConstraints(new AlgorithmConstraints() {
-            @Override
-            public boolean permits(Set<CryptoPrimitive> uses, String algorithm, AlgorithmParameters details) {
-                return !algorithm.equalsIgnoreCase("Ed25519");
-            }
-
-            @Override
-            public boolean permits(Set<CryptoPrimitive> uses, Key key) {
-                return true;
-            }
-
-            @Override
-            public boolean permits(Set<CryptoPrimitive> uses, String algorithm, Key key, AlgorithmParameters details) {
-                return permits(uses, algorithm, details);
-            }
-        }));
     }
 
     private TlsClient with(java.util.function.Consumer<SSLParameters> change) {

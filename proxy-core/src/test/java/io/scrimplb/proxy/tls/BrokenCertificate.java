@@ -26,7 +26,7 @@ public final class BrokenCertificate {
         };
         return new CertificateTable(
                 List.of(new ServerCertificate(
-                        spec, Set.of(host), KeyKind.of(spec.key()), context, request -> context, null)),
+                        spec, Set.of(host), KeyKind.of(spec.key()), context, () -> context, null)),
                 Map.of(),
                 Map.of(),
                 true);

@@ -30,11 +30,11 @@ class OnDemandCertificatesTest {
     }
 
     private boolean isServed(String host, long client) {
-        var issued = certificates.issue(host, client, CertificateRequest.NONE);
+        var issued = certificates.issue(host, client, false);
         if (issued != null) {
             issued.join();
         }
-        SslHandler handler = certificates.newHandler(host, ByteBufAllocator.DEFAULT, CertificateRequest.NONE);
+        SslHandler handler = certificates.newHandler(host, ByteBufAllocator.DEFAULT, false);
         if (handler != null) {
             ReferenceCountUtil.release(handler.engine());
         }
@@ -90,7 +90,7 @@ class OnDemandCertificatesTest {
         assertThat(isServed("any.lan", 1)).isTrue();
 
         var engine = certificates
-                .newHandler("any.lan", ByteBufAllocator.DEFAULT, CertificateRequest.USUAL_KEY)
+                .newHandler("any.lan", ByteBufAllocator.DEFAULT, true)
                 .engine();
         assertThat(engine.getWantClientAuth()).isTrue();
         ReferenceCountUtil.release(engine);

@@ -99,7 +99,11 @@ class HonestTrafficIT {
             List.of(
                     new Row("an application with an Ed25519 key", "request", "ed25519.test"),
                     new Row("an application with a P-521 key", "request", "p521.test"),
-                    new Row("client certificates with Ed25519 and P-521 keys", "clientKeys", "staff.test")),
+                    new Row(
+                            "the reason for refusing a client's key",
+                            "clientKeys",
+                            "staff.test",
+                            List.of(Proxy.SCRIMP))),
             List.of(
                     new Row("small requests after 100 pictures", "gallery", "app.test"),
                     new Row("the gallery in Chromium", "chromium", "app.test", List.of(Proxy.SCRIMP)),
@@ -229,15 +233,6 @@ class HonestTrafficIT {
                         tls_insecure_skip_verify
                     }
                 }
-            }
-            https://staff.test:9443 {
-                tls chain.pem key.pem {
-                    client_auth {
-                        mode require_and_verify
-                        trusted_ca_cert_file staff.pem
-                    }
-                }
-                reverse_proxy 127.0.0.1:3000
             }
             https://h2c.test:9443 {
                 tls chain.pem key.pem
