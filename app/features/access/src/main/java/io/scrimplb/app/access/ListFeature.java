@@ -71,7 +71,7 @@ final class ListFeature implements Feature, BalancerExtension {
 
     /** Keeps the old process serving until this one has tried to load its lists. */
     @Override
-    public List<String> portsNotOpen() {
+    public List<String> obstaclesToTakeover() {
         ExternalLists current = lists;
         return current == null ? List.of() : current.pending();
     }

@@ -97,6 +97,11 @@ public final class FleetModule implements FeatureModule {
             }
 
             @Override
+            public List<String> obstaclesToTakeover() {
+                return parents.isConnected() ? List.of() : List.of("no parent load balancer has been found");
+            }
+
+            @Override
             public void takingOver() {
                 parents.takeOver();
             }
@@ -128,7 +133,7 @@ public final class FleetModule implements FeatureModule {
             }
 
             @Override
-            public List<String> portsNotOpen() {
+            public List<String> obstaclesToTakeover() {
                 return dns.isOpen() ? List.of() : List.of("the DNS port is not open");
             }
 

@@ -42,6 +42,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private final RefusalReports refusals = new RefusalReports();
 
     private volatile boolean hadAny;
+    private volatile boolean moving;
 
     OwnApplications(BalancerCore balancer) {
         this.cluster = balancer.cluster();
@@ -88,6 +89,20 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     public boolean usesDefaultPort() {
         return hosted.announcer().announcement().applications().stream()
                 .anyMatch(application -> application.listenPort() == null);
+    }
+
+    /** Peers that reach an application through this process's tunnels lose it when this process ends. */
+    @Override
+    public boolean moveClients() {
+        moving = hosted.tunnels().count() > 0;
+        return !moving || hosted.announcer().moveClients();
+    }
+
+    @Override
+    public void awaitMovedClients(Duration limit) {
+        if (moving) {
+            hosted.announcer().awaitMovedClients(limit);
+        }
     }
 
     /** Waits for tunnelled requests from other load balancers to finish. */

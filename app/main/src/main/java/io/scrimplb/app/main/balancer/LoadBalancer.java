@@ -19,7 +19,6 @@ import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
-import io.scrimplb.app.roles.balancer.StandIns;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.condition.WakeRelay;
 import io.scrimplb.app.routing.control.ControlStatus;
@@ -136,7 +135,7 @@ public final class LoadBalancer implements RunningRole {
      */
     public LoadBalancer startAgain(HandoverState handedOver) throws StartException {
         core.files().restore();
-        return start(core.config().loaded(), core.listen(), handedOver, true, proxy -> {});
+        return start(core.config().inEffect(), core.listen(), handedOver, true, proxy -> {});
     }
 
     /** Returns the reasons why this load balancer is not ready for clients, or an empty list if it is ready. */
@@ -144,7 +143,7 @@ public final class LoadBalancer implements RunningRole {
         List<String> reasons = core.readiness().notReady();
         return reasons.isEmpty()
                 ? core.extensions().stream()
-                        .flatMap(extension -> extension.portsNotOpen().stream())
+                        .flatMap(extension -> extension.obstaclesToTakeover().stream())
                         .toList()
                 : reasons;
     }
@@ -234,9 +233,8 @@ public final class LoadBalancer implements RunningRole {
             for (BalancerExtension extension : core.extensions()) {
                 moved &= extension.moveClients();
             }
-            StandIns.Coverage peers = core.standIns().ask();
-            if (!moved || peers != StandIns.Coverage.ALL_APPLICATIONS) {
-                return drainAlone(peers != StandIns.Coverage.NOTHING);
+            if (!moved || !core.standIns().serveEverything()) {
+                return drainAlone();
             }
         }
         features.leave();
@@ -270,10 +268,8 @@ public final class LoadBalancer implements RunningRole {
     /**
      * Shuts down a load balancer that no other can stand in for. Some sites are offline from the moment it closes its ports,
      * so it does so last, after the requests that are now in flight have ended.
-     *
-     * @param peersServe whether other load balancers have clients, whose requests may be in this process's tunnels
      */
-    private boolean drainAlone(boolean peersServe) {
+    private boolean drainAlone() {
         Duration limit = core.drainTime();
         log.info("draining: serving until the requests in flight have ended, for up to {} s", limit.toSeconds());
         core.readiness().leave();
@@ -288,7 +284,9 @@ public final class LoadBalancer implements RunningRole {
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
-        return (!peersServe || drainExtensions(start + limit.toNanos())) && clean;
+        // Only streams and the very last requests can be left in the tunnels, so they get no more than their minimum.
+        var unused = drainExtensions(System.nanoTime());
+        return clean;
     }
 
     /**

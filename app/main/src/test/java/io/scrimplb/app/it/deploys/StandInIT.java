@@ -24,6 +24,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Part.SCENARIOS)
 class StandInIT {
     private static final String HOST = "chat.test";
+    private static final Consumer<ObjectNode> SECURED = config -> config.put("cluster-secret", Site.SECRET);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -99,6 +102,52 @@ class StandInIT {
         Started stopping = start("main", serving("chat"));
 
         start("main", serving("chat"), listen(), beforeItIsReady -> assertStopsAsALoneOne(stopping, stopping));
+    }
+
+    @Test
+    void aPeerThatReachesAnApplicationOnlyThroughTheStoppingOneDoesNotStandIn() throws Exception {
+        Started stopping = start("main", hosting("chat"));
+        Started peer = start("main", SECURED);
+        awaitReady(peer);
+
+        assertStopsAsALoneOne(stopping, peer);
+    }
+
+    @Test
+    void aRequestOfAPeerIsFinishedWhileTheStoppingOneGoesOnServing() throws Exception {
+        var arrived = new CountDownLatch(1);
+        var answer = new CompletableFuture<String>();
+        application = rig.closing(TestEndpoint.of((request, in, out) -> {
+                    boolean slow = request.target().equals("/slow");
+                    if (slow) {
+                        arrived.countDown();
+                    }
+                    TestEndpoint.reply(out, slow ? answer.join() : "web");
+                }))
+                .port();
+        Started stopping = start(
+                "main",
+                hosting("chat")
+                        .andThen(
+                                config -> settings(config).putObject("timeouts").put("drain", "1h")));
+        Started peer = start("main", SECURED);
+        Waiting.routed(peer.port(), HOST, "web");
+        var slow = new FutureTask<>(() -> HttpClientConnection.get(peer.port(), HOST, "/slow"));
+        new Thread(slow, "slow request").start();
+        arrived.await();
+
+        Future<Boolean> stop = stopInBackground(stopping);
+        try (Load load = new Load(stopping.port(), HOST, 50)) {
+            Waiting.until(
+                    "the stop has lasted for seconds",
+                    () -> load.answered() > 200 || !load.failures().isEmpty());
+            assertThat(load.failures()).isEmpty();
+        } finally {
+            answer.complete("done");
+        }
+
+        assertThat(slow.get().body()).isEqualTo("done");
+        assertThat(stop.get()).isTrue();
     }
 
     @Test
@@ -240,6 +289,16 @@ class StandInIT {
                 own.putArray("addresses").add("127.0.0.1:" + application);
             }
         };
+    }
+
+    /** The application is on the load balancer's own loopback address, where peers reach it through a tunnel. */
+    private Consumer<ObjectNode> hosting(String name) {
+        return SECURED.andThen(config -> config.put("tunnel", "on")
+                .putArray("applications")
+                .addObject()
+                .put("name", name)
+                .put("port", application)
+                .put("domains", name + ".test"));
     }
 
     private Consumer<ObjectNode> below(String parents) {

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,6 +101,24 @@ class TreeReplaceIT {
         running.awaitLog("can be replaced again");
 
         assertNothingLost(load, "a failed replacement, tunnel " + tunnel);
+    }
+
+    @Test
+    void aNewProcessThatCannotFindTheParentsDoesNotTakeOver() throws Exception {
+        Path file = childFile("on");
+        Scrimp running = start(file);
+        startBackend();
+        Waiting.routed(port, HOST, "web");
+        ObjectNode config = (ObjectNode) Site.read(file);
+        config.withObject("/load-balancer-config/parents").put("cluster-name", "typo");
+
+        Scrimp refused = replace(leaf.write("typo.json", config));
+
+        Waiting.until("one of them has ended", () -> !running.isAlive() || !refused.isAlive());
+        assertThat(running.isAlive()).as(refused::report).isTrue();
+        refused.awaitLog("no parent load balancer");
+        running.awaitLog("can be replaced again");
+        Waiting.routed(port, HOST, "web");
     }
 
     @ParameterizedTest

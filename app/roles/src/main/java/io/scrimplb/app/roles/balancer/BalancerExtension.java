@@ -77,10 +77,10 @@ public interface BalancerExtension {
     }
 
     /**
-     * Returns the reasons why this extension's ports are not open yet. A new process does not take over from the old
-     * process until this list is empty.
+     * Returns what this extension still lacks, such as an open port. A new process does not take over until this list is
+     * empty, unless the old process was not ready either.
      */
-    default List<String> portsNotOpen() {
+    default List<String> obstaclesToTakeover() {
         return List.of();
     }
 
@@ -96,7 +96,7 @@ public interface BalancerExtension {
     }
 
     /**
-     * Asks the load balancers outside the cluster to send their clients elsewhere, because this one is stopping. May
+     * Asks the load balancers that send requests to this one to send them elsewhere, because this one is stopping. May
      * block briefly.
      *
      * @return false if they have nowhere else to send some of them
@@ -105,7 +105,7 @@ public interface BalancerExtension {
         return true;
     }
 
-    /** Blocks until the clients that {@link #moveClients} has moved have ended their requests and sessions here. */
+    /** Blocks until the requests of those load balancers have ended here, and the sessions that another can take. */
     default void awaitMovedClients(Duration limit) {}
 
     /**

@@ -21,14 +21,6 @@ import java.util.stream.Collectors;
  * does not tell: a member may be an orchestrator, be starting or stopping, hang, or lack some applications. Thread-safe.
  */
 public final class StandIns implements Feature {
-    /** How much the other load balancers serve. */
-    public enum Coverage {
-        NOTHING,
-        SOME_APPLICATIONS,
-        /** Each application of this load balancer is also served by another. */
-        ALL_APPLICATIONS
-    }
-
     /** Room for the names of 10,000 applications. */
     private static final int MAX_ANSWER_CHARS = 1 << 20;
 
@@ -61,17 +53,15 @@ public final class StandIns implements Feature {
                         servesClients.getAsBoolean() ? registry.get().servedNames() : List.of());
     }
 
-    /** Asks the other load balancers what they serve now. Blocks until all have answered, but only for seconds. */
-    public Coverage ask() {
+    /**
+     * Returns whether the other load balancers serve clients, and between them all of this one's applications. Blocks until
+     * all have answered, but only for seconds.
+     */
+    public boolean serveEverything() {
         Map<String, List<String>> answers = TimeLimit.awaitOrElse(
                 peers.ask(SERVED, peers.otherIds(), "", ANSWERS, worker), ANSWERS.multipliedBy(2), Map.of());
         Set<String> elsewhere = answers.values().stream().flatMap(List::stream).collect(Collectors.toSet());
-        if (elsewhere.isEmpty()) {
-            return Coverage.NOTHING;
-        }
-        return elsewhere.containsAll(registry.get().servedNames())
-                ? Coverage.ALL_APPLICATIONS
-                : Coverage.SOME_APPLICATIONS;
+        return !elsewhere.isEmpty() && elsewhere.containsAll(registry.get().servedNames());
     }
 
     @Override

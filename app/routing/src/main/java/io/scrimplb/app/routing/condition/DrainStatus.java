@@ -33,4 +33,11 @@ public record DrainStatus(
         unreachable = List.copyOf(unreachable);
         streams = Map.copyOf(streams);
     }
+
+    /** Returns whether all that is in flight are streams of applications that have no other endpoint. */
+    public boolean hasOnlyStreamsThatCannotMove() {
+        return inFlight.entrySet().stream()
+                .allMatch(open ->
+                        needed.contains(open.getKey()) && open.getValue() <= streams.getOrDefault(open.getKey(), 0));
+    }
 }

@@ -130,11 +130,15 @@ public final class DrainTracker {
         return new FleetUsage(usage, unanswered, List.copyOf(unreachable));
     }
 
-    /** Waits up to {@code limit} until the status meets a condition. */
-    public synchronized void await(Predicate<DrainStatus> condition, Duration limit) throws InterruptedException {
+    /** Waits up to {@code limit} until the status meets a condition. An interrupt ends the wait, and stays set. */
+    public synchronized void await(Predicate<DrainStatus> condition, Duration limit) {
         long end = System.nanoTime() + limit.toNanos();
-        for (long left = limit.toNanos(); left > 0 && !condition.test(status()); left = end - System.nanoTime()) {
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+        try {
+            for (long left = limit.toNanos(); left > 0 && !condition.test(status()); left = end - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

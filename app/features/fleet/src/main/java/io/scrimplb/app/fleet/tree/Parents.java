@@ -26,7 +26,6 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.ConditionReports;
-import io.scrimplb.app.routing.condition.DrainStatus;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
@@ -58,7 +57,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +100,7 @@ public final class Parents implements Feature {
     private final ParentProblems problems = new ParentProblems();
     private final DrainTracker drains = new DrainTracker();
     private final Worker worker = Worker.named("parents");
-    private LateAddresses lateAddresses = new LateAddresses();
+    private @Nullable LateAddresses lateAddresses;
 
     /**
      * The local ports on which this load balancer accepts traffic from its parent load balancers. Used only on the
@@ -215,7 +213,13 @@ public final class Parents implements Feature {
         String resolver = config.seedSource().resolver();
         ClusterIdentity identity = ClusterIdentity.of(config.cluster(), Role.BACKEND, Optional.of(state));
         ClusterSetup.Started started = ClusterSetup.join(
-                identity, Role.BACKEND, resolver, UnaryOperator.identity(), provider, new Events(), lateAddresses);
+                identity,
+                Role.BACKEND,
+                resolver,
+                UnaryOperator.identity(),
+                provider,
+                new Events(),
+                Objects.requireNonNull(lateAddresses));
         Membership joined = started.membership();
         membership = joined;
         renewal = CredentialRenewal.ofBackend(identity);
@@ -282,6 +286,12 @@ public final class Parents implements Feature {
 
     private static Duration pause() {
         return Duration.ofMillis(POLL_MILLIS + ThreadLocalRandom.current().nextInt(POLL_MILLIS));
+    }
+
+    /** Returns whether this load balancer has joined the cluster of its parents, and sees one of them. */
+    public boolean isConnected() {
+        Membership joined = membership;
+        return joined != null && !joined.view().loadBalancers().isEmpty();
     }
 
     /**
@@ -389,7 +399,7 @@ public final class Parents implements Feature {
                         joined.reportCondition(condition);
                     })
                     .leave();
-            await(status -> status.unanswered().isEmpty(), ANSWERS);
+            drains.await(status -> status.unanswered().isEmpty(), ANSWERS);
         }
         return !drains.status().needed().isEmpty();
     }
@@ -407,15 +417,7 @@ public final class Parents implements Feature {
 
     /** Waits until the parents have no request or session here for the applications that they now send elsewhere. */
     public void awaitMovedClients(Duration limit) {
-        await(status -> status.needed().containsAll(status.inFlight().keySet()), limit);
-    }
-
-    private void await(Predicate<DrainStatus> condition, Duration limit) {
-        try {
-            drains.await(condition, limit);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        drains.await(status -> status.needed().containsAll(status.inFlight().keySet()), limit);
     }
 
     /** Leaves the parent cluster gracefully. The tunnels stay open, so that requests in flight can finish. */

@@ -52,6 +52,9 @@ public final class Announcer implements Feature, MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Announcer.class);
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(2);
 
+    /** How long a stopping load balancer waits for the others to say what they still need from it. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
+
     /** How long the start waits for the name servers. After that, an endpoint is announced as soon as it has an address. */
     private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(2);
 
@@ -411,6 +414,26 @@ public final class Announcer implements Feature, MembershipEvents {
     public void announceDeparture() {
         stopWatching();
         publish(offered.goodbye());
+    }
+
+    /**
+     * Announces the departure, and waits briefly for the load balancers' answers.
+     *
+     * @return false if an application has no other endpoint, so that its requests keep coming here
+     */
+    public boolean moveClients() {
+        announceDeparture();
+        conditions.leave();
+        drains.await(status -> status.unanswered().isEmpty(), ANSWER_LIMIT);
+        return drains.status().needed().isEmpty();
+    }
+
+    /**
+     * Waits until no request is in flight. It also waits for WebSockets and other streams, unless their application has
+     * no other endpoint. Waiting for those would only delay the restart.
+     */
+    public void awaitMovedClients(Duration limit) {
+        drains.await(DrainStatus::hasOnlyStreamsThatCannotMove, limit);
     }
 
     /** Returns whether the load balancers have reported that no requests are in flight. */

@@ -116,7 +116,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         return tunnels.isPresent() && tunnels.get().isInUse();
     }
 
-    private int count() {
+    /** Returns the number of load balancers to which a tunnel is open. */
+    public int count() {
         return tunnels.map(OutboundTunnels::count).orElse(0);
     }
 
