@@ -45,7 +45,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private final BooleanSupplier ready;
     private final Metrics metrics;
     private final boolean replacing;
-    private LateAddresses lateAddresses = new LateAddresses();
+    private @Nullable LateAddresses lateAddresses;
     private boolean running;
     private volatile @Nullable DnsService service;
     private volatile long cachedUntilNanos = System.nanoTime();
@@ -84,32 +84,31 @@ public final class DnsFeature implements Feature, OwnNameServers {
     @Override
     public synchronized void start() throws StartException {
         running = true;
-        if (dns.publishesRecords()) {
-            activate();
+        if (!dns.publishesRecords()) {
+            return;
         }
-        // The service keeps trying to open its port, and waits for a virtual IP by itself.
+        activate();
         Optional<InetAddress> address = dns.server()
                 .map(server -> server.address().getAddress())
                 .filter(own -> !virtualAddresses().contains(own));
-        if (address.isEmpty() || isPresent(address.get())) {
-            checkPort();
+        if (address.isPresent()) {
+            reportWhileMissing(address.get());
         }
+        checkPort();
     }
 
-    private boolean isPresent(InetAddress address) throws StartException {
-        return lateAddresses
+    /** The name server opens its port by itself when the address appears. */
+    private void reportWhileMissing(InetAddress address) throws StartException {
+        var unused = Objects.requireNonNull(lateAddresses)
                 .use(address.getHostAddress(), "its name server does not answer", () -> {
                     LateAddresses.requirePresent("dns.address", address);
                     return address;
-                })
-                .isDone();
+                });
     }
 
     private void checkPort() throws StartException {
         try {
-            if (service != null) {
-                service.checkPort();
-            }
+            Objects.requireNonNull(service).checkPort();
         } catch (IOException e) {
             throw new StartException(
                     StartException.Kind.PORT,

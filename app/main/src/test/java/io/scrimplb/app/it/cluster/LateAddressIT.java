@@ -74,7 +74,9 @@ class LateAddressIT {
         awaitAnswer("lb1", "second");
         awaitAnswer("lb2", "first");
         awaitAnswer("lb1", "first");
-        assertThat(status("lb2").path("members").toString()).contains(vpn("lb1") + ":9999");
+        for (String host : List.of("lb1", "lb2")) {
+            assertThat(status(host).path("members").toString()).contains(vpn("lb1") + ":9999");
+        }
         Waiting.until(
                 "no problem remains from the wait",
                 () -> Stream.concat(problems("lb1").stream(), problems("lb2").stream())
@@ -208,8 +210,13 @@ class LateAddressIT {
         rig.applications(fabric, "lb1", "shop=8081");
         connectVpn("lb1");
         ObjectNode config = Site.object().put("bind-address", vpn("lb1"));
+        config.putObject("load-balancer-config")
+                .putObject("dns")
+                .put("zone", "lb.example.com")
+                .put("address", vpn("lb1") + ":53");
         Scrimp first = start("lb1", "lb", config, "--app", "shop=8081,shop.test");
         awaitAnswer("lb1", "shop");
+        first.awaitLog("for DNS");
         first.awaitLog("load balancer ready");
         fabric.output("lb1", "ip", "address", "flush", "dev", "eth1");
 
@@ -218,7 +225,31 @@ class LateAddressIT {
         first.awaitLog("has taken over");
         assertThat(first.awaitExit()).isZero();
         connectVpn("lb1");
-        Waiting.until("the port is open", () -> listening("lb1").contains(vpn("lb1") + ":9999"));
+        Waiting.until(
+                "the ports are open",
+                () -> listening("lb1").contains(vpn("lb1") + ":9999")
+                        && listening("lb1").contains(vpn("lb1") + ":53"));
+    }
+
+    @Test
+    void anInvitationWaitsUntilItCanNameTheLoadBalancer() throws Exception {
+        Scrimp lb = start("lb1", "lb", Site.object().put("resolver", "interface:eth1"));
+        lb.awaitLog("load balancer ready");
+
+        Scrimp early = invite();
+        assertThat(early.awaitExit()).isNotZero();
+        assertThat(String.join("\n", early.stderr())).contains("has not found its own address");
+
+        connectVpn("lb1");
+        lb.awaitLog("is available now");
+        assertThat(invite().awaitExit()).isZero();
+    }
+
+    private Scrimp invite() throws Exception {
+        return rig.scrimp("invite")
+                .environment("STATE_DIRECTORY", directory.resolve("lb1").toString())
+                .under(fabric.on("lb1"))
+                .run();
     }
 
     private static String vpn(String host) {

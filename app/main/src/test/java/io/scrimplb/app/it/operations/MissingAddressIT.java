@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.it.rig.Machine;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
+import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
@@ -30,6 +31,9 @@ class MissingAddressIT {
         assertThat(machine.admin().status().path("problems").toString()).contains("address-missing", "10.255.254.253");
 
         machine.config().put("bind-address", "10.255.254.235");
+        Scrimp reload = machine.start("reload");
+        assertThat(reload.awaitExit()).as(reload::report).isEqualTo(3);
+        assertThat(reload.report()).contains("bind-address 10.255.254.235");
         Scrimp typo = machine.start("lb", "--app", shop, "--replace");
 
         assertThat(typo.awaitExit()).as(typo::report).isEqualTo(3);
@@ -44,5 +48,19 @@ class MissingAddressIT {
         first.awaitLog("has taken over");
         assertThat(first.awaitExit()).isZero();
         Waiting.routed(machine.defaultPort(), "shop.test", "shop");
+    }
+
+    @Test
+    void aProcessThatWasNotReplacedIgnoresTheReloadedSettingsThatNeedARestart(@TempDir Path directory)
+            throws Exception {
+        Machine machine = new Machine(rig, directory);
+        Scrimp first = machine.startBalancer();
+        machine.config().put("admin-address", "10.255.254.235:9494").put("admin-token", Site.SECRET);
+        machine.run("reload");
+
+        assertThat(machine.start("lb", "--replace").awaitExit()).isEqualTo(3);
+
+        machine.admin().awaitStarted(first);
+        assertThat(machine.run("reload")).contains("need a restart", "admin-address");
     }
 }

@@ -213,6 +213,8 @@ class ListenAddressIT {
                 """.formatted(transport));
         Waiting.until("it is reported", () -> fabric.api("lb", "/api/v1/status").contains(MISSING));
 
+        Waiting.until("it is not ready", () -> fabric.api("lb", "/readyz").contains("listen-address"));
+
         for (int round = 0; round < 2; round++) {
             for (String address : late) {
                 fabric.output("lb", "ip", "address", "add", address, "dev", "eth0");
@@ -222,6 +224,7 @@ class ListenAddressIT {
             Waiting.until(
                     "the problem ends",
                     () -> !fabric.api("lb", "/api/v1/status").contains(MISSING));
+            assertThat(fabric.api("lb", "/readyz")).doesNotContain("listen-address");
             assertThat(fetch(fabric, fabric.address(1))).isEqualTo("000");
 
             fabric.output("lb", "ip", "address", "del", late.get(0) + "/32", "dev", "eth0");

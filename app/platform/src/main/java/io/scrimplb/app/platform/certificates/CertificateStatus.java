@@ -45,7 +45,7 @@ public record CertificateStatus(
     }
 
     /** Returns whether this is a missing automatic certificate for which a Cloudflare origin certificate stands in. */
-    public boolean hasStandIn() {
+    public boolean fallsBackToLastResort() {
         return onlyBehindCloudflare && notAfter == null;
     }
 
@@ -59,7 +59,7 @@ public record CertificateStatus(
      * certificate's source, such as an unreadable file, is attached as the cause.
      */
     public Optional<Problem> fault() {
-        if (sourceProblem == null || isBeingOrdered() || hasStandIn()) {
+        if (sourceProblem == null || isBeingOrdered() || fallsBackToLastResort()) {
             return dateProblem().map(problem -> switch (origin) {
                 case FILE -> problem.withCause(PlatformProblem.CERTIFICATE_FILE_OUTDATED.about(name));
                 case UPLOADED -> problem.withCause(PlatformProblem.CERTIFICATE_UPLOAD_OUTDATED.about(name));

@@ -90,6 +90,21 @@ public record ClusterAddress(
                 config.advertisePort());
     }
 
+    /** Returns why a load balancer could not change to the cluster address in {@code next}, if that is a new one. May block. */
+    public static Optional<String> obstacleToChange(ScrimpConfig running, ScrimpConfig next) {
+        String resolver = next.seedSource().resolver();
+        if (setting(next.cluster(), resolver)
+                .equals(setting(running.cluster(), running.seedSource().resolver()))) {
+            return Optional.empty();
+        }
+        try {
+            var unused = of(next.cluster(), resolver, Role.LOAD_BALANCER);
+            return Optional.empty();
+        } catch (MissingException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Returns the value of the setting on which {@link #of} depends: the bind address, or else the resolver. */
     static String setting(ClusterConfig config, String resolver) {
         return singleAddress(config).map(InetAddress::getHostAddress).orElse(resolver);

@@ -166,7 +166,7 @@ public final class ScrimpSchema {
                     + " Otherwise the default is 'off'.");
 
     /** The keys that every member needs to join the cluster and to be administered. */
-    static final List<Key<?>> MEMBER = List.of(
+    public static final List<Key<?>> MEMBER = List.of(
             LB,
             BIND_ADDRESS,
             PORT,

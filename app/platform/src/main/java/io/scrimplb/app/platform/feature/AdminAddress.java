@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -50,7 +51,7 @@ public final class AdminAddress implements Feature {
     private final Supplier<AdminSources> pages;
     private final Optional<Path> file;
     private final Optional<Path> state;
-    private LateAddresses lateAddresses = new LateAddresses();
+    private @Nullable LateAddresses lateAddresses;
     private volatile Optional<AdminServer> running = Optional.empty();
     private volatile Optional<AdminSocket> socket = Optional.empty();
     private volatile Optional<InetSocketAddress> bound = Optional.empty();
@@ -87,10 +88,11 @@ public final class AdminAddress implements Feature {
         running = Optional.of(server);
         if (wanted.isPresent()) {
             String token = token().orElse(null);
-            var unused = lateAddresses.use(
-                    wanted.get().host(),
-                    "the admin address is closed, but commands on this machine work",
-                    () -> bind(server, wanted.get(), token));
+            var unused = Objects.requireNonNull(lateAddresses)
+                    .use(
+                            wanted.get().host(),
+                            "the admin address is closed, but commands on this machine work",
+                            () -> bind(server, wanted.get(), token));
         }
         String name = wanted.map(address -> new HostPort(
                                 address.host(),

@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.AdminAddress;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
@@ -90,6 +91,7 @@ class ProcessSearchTest {
                 List::of,
                 () -> new AdminSources(List::of, page -> {}, status -> {}, List.of(who, owner)));
         ends.add(admin::close);
+        admin.open(new FeatureContext());
         admin.start();
         return admin;
     }

@@ -26,12 +26,14 @@ import io.scrimplb.seed.SeedProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Manages a backend's cluster membership. The backend joins in the background, with no timeout. Thread-safe. */
 public final class BackendMembership implements Feature, MembershipEvents {
@@ -41,7 +43,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
     private final Metrics metrics;
     private final Optional<SavedStates> files;
     private MembershipEvents events = this;
-    private LateAddresses addresses = new LateAddresses();
+    private @Nullable LateAddresses addresses;
     private CompletableFuture<?> bound = new CompletableFuture<>();
     /** This member's address at the start. It is provisional if the resolver had found none by then. */
     private Optional<InetAddress> firstAddress = Optional.empty();
@@ -89,7 +91,13 @@ public final class BackendMembership implements Feature, MembershipEvents {
     public void start() throws StartException {
         String resolver = loaded.config().seedSource().resolver();
         ClusterSetup.Started started = ClusterSetup.join(
-                identity, Role.BACKEND, resolver, UnaryOperator.identity(), seeds(), events, addresses);
+                identity,
+                Role.BACKEND,
+                resolver,
+                UnaryOperator.identity(),
+                seeds(),
+                events,
+                Objects.requireNonNull(addresses));
         Membership joined = started.membership();
         bound = started.bound();
         firstAddress = Optional.of(joined.view().self().address().getAddress());

@@ -10,6 +10,7 @@ import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
+import io.scrimplb.app.platform.cluster.ClusterAddress;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
@@ -36,6 +37,7 @@ import io.scrimplb.app.platform.store.Edit;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.StaticBackends;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.loss.LossReports;
@@ -167,6 +169,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             context.addProblems(missingAddresses);
             checkListenAddresses();
             context.addCheck(this::checkListenAddresses);
+            context.addReadinessCheck(() -> listenAddresses().areAllMissing(missingAddresses.get())
+                    ? List.of("this machine has none of the addresses in listen-address")
+                    : List.of());
         }
     }
 
@@ -193,6 +198,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return listen.open()
                 ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
                 : Optional.empty();
+    }
+
+    /** Returns the settings in effect. Unlike {@link #loaded}, it lacks the member's settings that await a restart. */
+    public LoadedConfig inEffect() {
+        return loaded.withMemberSettingsOf(watch.started());
     }
 
     public ListenAddresses listenAddresses() {
@@ -587,9 +597,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private Optional<Problem> unusableAddress(LoadedConfig fresh, Set<ListenAddress> open) {
         List<InetAddress> before = listenAddresses().orElse(listen.address());
-        return listen.open()
+        Optional<Problem> forClients = listen.open()
                 ? new ListenAddresses(fresh.config().loadBalancer()).obstacleToChange(listen.address(), before, open)
                 : Optional.empty();
+        return forClients.or(
+                () -> ClusterAddress.obstacleToChange(watch.started().config(), fresh.config())
+                        .map(error -> RoutingProblem.CLUSTER_ADDRESS_UNUSABLE.of(arg("error", error))));
     }
 
     /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */

@@ -66,7 +66,7 @@ public final class ClusterMembership implements Feature {
     private final Supplier<Duration> inFlight;
     private MembershipEvents events = new MembershipEvents() {};
     private final long createdNanos = System.nanoTime();
-    private LateAddresses addresses = new LateAddresses();
+    private @Nullable LateAddresses addresses;
     private volatile boolean awaitsAddress;
     private volatile boolean wasWithOthers;
 
@@ -138,7 +138,7 @@ public final class ClusterMembership implements Feature {
                 },
                 provider(),
                 events,
-                addresses,
+                Objects.requireNonNull(addresses),
                 () -> membership().ifPresent(any -> moved.run()));
         Membership joined = started.membership();
         membership = joined;

@@ -80,6 +80,11 @@ public final class ListenAddresses {
                 .toList();
     }
 
+    /** Returns whether no client can connect, given the result of {@link #missing}. */
+    boolean areAllMissing(List<Problem> missing) {
+        return !listed.isEmpty() && virtual.isEmpty() && missing.size() == listed.size();
+    }
+
     /**
      * Returns why a running load balancer cannot change to these addresses, or empty if it can.
      *

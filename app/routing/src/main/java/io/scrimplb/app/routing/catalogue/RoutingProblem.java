@@ -395,6 +395,11 @@ public enum RoutingProblem implements ProblemCode {
             "Free the ports that are in use, and restart Scrimp. If permission is denied, run Scrimp as root or"
                     + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To stay on a non-standard port,"
                     + " set 'listen-port' for each application.")),
+    CLUSTER_ADDRESS_UNUSABLE(error(
+            "address",
+            "The new cluster address cannot be used",
+            "{error}.",
+            "Correct the setting, or try again when the address is available.")),
     LISTEN_ADDRESS_UNUSABLE(error(
             "listen address",
             "The new listen-address cannot be used",

@@ -34,11 +34,13 @@ import org.jspecify.annotations.Nullable;
  * false. Host names are rejected because the control thread must not block on DNS.
  *
  * @param local the addresses of this host
+ * @param listening the addresses on which clients are served. This host may get them at any moment
  * @param ownPorts this load balancer's internal ports for serving files and Unix sockets. They are off limits to
  *     containers and to backends that use a join token
  */
 public record EndpointAddressRules(
         Set<InetAddress> local,
+        Set<InetAddress> listening,
         Set<InetSocketAddress> forbidden,
         Set<InetAddress> otherLoadBalancers,
         Set<Integer> ownPorts) {
@@ -79,15 +81,19 @@ public record EndpointAddressRules(
     public EndpointAddressRules withForbidden(Set<InetSocketAddress> more) {
         Set<InetSocketAddress> all = new HashSet<>(forbidden);
         all.addAll(more);
-        return new EndpointAddressRules(local, all, otherLoadBalancers, ownPorts);
+        return new EndpointAddressRules(local, listening, all, otherLoadBalancers, ownPorts);
     }
 
     public EndpointAddressRules withOwnPorts(Set<Integer> ports) {
-        return new EndpointAddressRules(local, forbidden, otherLoadBalancers, Set.copyOf(ports));
+        return new EndpointAddressRules(local, listening, forbidden, otherLoadBalancers, Set.copyOf(ports));
     }
 
     public EndpointAddressRules withLocal(Set<InetAddress> addresses) {
-        return new EndpointAddressRules(addresses, forbidden, otherLoadBalancers, ownPorts);
+        return new EndpointAddressRules(addresses, listening, forbidden, otherLoadBalancers, ownPorts);
+    }
+
+    public EndpointAddressRules withListening(Collection<InetAddress> addresses) {
+        return new EndpointAddressRules(local, Set.copyOf(addresses), forbidden, otherLoadBalancers, ownPorts);
     }
 
     public EndpointAddressRules withLoadBalancersOf(ClusterView view) {
@@ -98,7 +104,7 @@ public record EndpointAddressRules(
                 present.add(address);
             }
         }
-        return new EndpointAddressRules(local, forbidden, present, ownPorts);
+        return new EndpointAddressRules(local, listening, forbidden, present, ownPorts);
     }
 
     /**
@@ -221,7 +227,9 @@ public record EndpointAddressRules(
 
     /** Returns whether packets sent to an address reach this host, possibly through NAT. */
     private boolean reachesThisHost(InetAddress address) {
-        return isThisHost(address) || forbidden.stream().anyMatch(socket -> address.equals(socket.getAddress()));
+        return isThisHost(address)
+                || listening.contains(address)
+                || forbidden.stream().anyMatch(socket -> address.equals(socket.getAddress()));
     }
 
     /** Returns whether a connection to {@code endpoint} would reach one of these local sockets. */

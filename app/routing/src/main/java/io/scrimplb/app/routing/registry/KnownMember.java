@@ -133,6 +133,11 @@ final class KnownMember {
         return changed;
     }
 
+    /** Only this load balancer's own address can change, from a provisional one to the real one. */
+    void setAddressOf(Member seen) {
+        member = seen;
+    }
+
     void rejoin(Member seen) {
         member = seen;
         lastAbsence = Objects.requireNonNullElse(lastAbsence, absence);

@@ -85,6 +85,8 @@ final class Members {
             } else if (known.isAbsent()) {
                 known.rejoin(member);
                 changes.add(change(known, MemberEvent.JOIN));
+            } else if (known.isSelf()) {
+                known.setAddressOf(member);
             }
         }
         for (KnownMember known : present().toList()) {

@@ -145,7 +145,12 @@ public final class Registry {
         this.material = material;
         this.interfaces = interfaces;
         this.members = new Members(policy.retention(), clock, monotonicClock);
-        this.addresses = new EndpointAddressRules(interfaces.get(), policy.forbiddenEndpoints(), Set.of(), Set.of());
+        this.addresses = new EndpointAddressRules(
+                interfaces.get(),
+                Set.copyOf(policy.forwarding().listenAddresses()),
+                policy.forbiddenEndpoints(),
+                Set.of(),
+                Set.of());
         this.nextInterfaceRead = start.plus(INTERFACE_INTERVAL);
         this.nextCheck = start;
     }
@@ -477,7 +482,11 @@ public final class Registry {
     /** Replaces the operator's policy. Endpoints that were forbidden stay forbidden. */
     public boolean setPolicy(RegistryPolicy next) {
         policy = next;
-        addresses = addresses.withForbidden(next.forbiddenEndpoints());
+        addresses = addresses
+                .withForbidden(next.forbiddenEndpoints())
+                .withListening(next.forwarding().listenAddresses());
+        // The policy is also set when this load balancer's own address has appeared or changed.
+        readInterfaces();
         return invalidateIf(true);
     }
 
@@ -725,10 +734,15 @@ public final class Registry {
         Instant now = monotonicClock.instant();
         if (!now.isBefore(nextInterfaceRead)) {
             nextInterfaceRead = now.plus(INTERFACE_INTERVAL);
-            Set<InetAddress> local = interfaces.get();
-            changed |= !local.isEmpty() && setAddresses(addresses.withLocal(local));
+            changed |= readInterfaces();
         }
         return invalidateIf(changed);
+    }
+
+    /** Returns whether the addresses of this host have changed. They are kept while they cannot be read. */
+    private boolean readInterfaces() {
+        Set<InetAddress> local = interfaces.get();
+        return !local.isEmpty() && setAddresses(addresses.withLocal(local));
     }
 
     /** Returns how long the caller may wait before it calls {@link #expire()}; negative if the call is overdue. */

@@ -35,7 +35,7 @@ public record CertificateEntry(
         if (!certificate.onlyBehindCloudflare()) {
             return Optional.empty();
         }
-        Problem order = certificate.hasStandIn() ? certificate.sourceProblem() : null;
+        Problem order = certificate.fallsBackToLastResort() ? certificate.sourceProblem() : null;
         return Optional.of("Only behind Cloudflare" + (order == null ? "" : ". " + order.details()));
     }
 }

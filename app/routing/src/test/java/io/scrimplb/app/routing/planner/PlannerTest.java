@@ -26,7 +26,7 @@ class PlannerTest {
                 List.of(new InetSocketAddress("192.0.2.9", 80)));
         var settings = new PlanSettings(
                 TestCluster.policy(List.of()),
-                new EndpointAddressRules(Set.of(), Set.of(), Set.of(), Set.of()),
+                new EndpointAddressRules(Set.of(), Set.of(), Set.of(), Set.of(), Set.of()),
                 TestCluster.NO_CERTIFICATES,
                 Set.of(),
                 Set.of(),

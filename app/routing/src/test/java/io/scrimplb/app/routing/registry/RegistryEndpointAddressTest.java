@@ -230,6 +230,30 @@ class RegistryEndpointAddressTest {
         assertRefused("own host");
     }
 
+    /** The policy is set again when the cluster address has appeared or changed. */
+    @Test
+    void aNewPolicyBringsTheAddressesOfThisHostUpToDate() {
+        cluster.backendAt("web", "10.0.0.7", http("blog"));
+        cluster.announceAt("web", "198.51.100.10", http("blog"));
+        cluster.hostAddresses = Set.of(TestCluster.address("198.51.100.10"));
+
+        cluster.registry.setPolicy(cluster.policyInForce);
+
+        assertRefused("own host");
+    }
+
+    @Test
+    void aListenAddressIsRefusedBeforeThisHostHasItAndUntilItIsRemoved() {
+        cluster.backendAt("web", "10.0.0.7", http("blog"));
+        cluster.announceAt("web", "198.51.100.10", http("blog"));
+
+        cluster.registry.setPolicy(TestCluster.listeningOn(TestCluster.address("198.51.100.10")));
+        assertRefused("own host");
+
+        cluster.registry.setPolicy(cluster.policyInForce);
+        assertThat(cluster.endpoints("blog")).hasSize(1);
+    }
+
     @Test
     void theAddressesOfThisHostAreKeptWhileTheyCannotBeRead() {
         cluster.backendAt("web", "10.0.0.7", http("blog"));

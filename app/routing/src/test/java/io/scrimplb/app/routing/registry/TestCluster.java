@@ -112,11 +112,19 @@ public final class TestCluster {
 
     /** A policy with defaults for everything else. */
     public static RegistryPolicy policy(ClaimPolicy claims) {
+        return policy(claims, InetAddress.getLoopbackAddress());
+    }
+
+    public static RegistryPolicy listeningOn(InetAddress address) {
+        return policy(policy(List.of()).claims(), address);
+    }
+
+    private static RegistryPolicy policy(ClaimPolicy claims, InetAddress listenAddress) {
         return new RegistryPolicy(
                 claims,
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
-                        List.of(InetAddress.getLoopbackAddress()),
+                        List.of(listenAddress),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),

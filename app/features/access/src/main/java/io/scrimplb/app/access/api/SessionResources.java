@@ -307,8 +307,8 @@ public final class SessionResources {
         if (published.isEmpty() && admin.isEmpty()) {
             return now(Reply.text(
                     409,
-                    "the console is not served at any address; set admin-address or console.domain (a domain also"
-                            + " needs a certificate)"));
+                    "the console is not served at any address; set admin-address to an address that this machine"
+                            + " has, or set console.domain (a domain also needs a certificate)"));
         }
         if (published.isEmpty()
                 && ContainerBridges.IS_BRIDGED

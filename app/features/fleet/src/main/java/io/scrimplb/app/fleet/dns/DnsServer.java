@@ -100,8 +100,12 @@ final class DnsServer implements AutoCloseable {
         }
     }
 
+    /** Returns whether the machine lacks the address, because another one holds the virtual IP or a VPN is not up yet. */
     private boolean isAway() {
-        return virtual.contains(address.getAddress()) && !HostAddresses.has(address.getAddress());
+        InetAddress own = address.getAddress();
+        return virtual.contains(own)
+                ? !HostAddresses.has(own)
+                : !own.isAnyLocalAddress() && !HostAddresses.canBind(own);
     }
 
     /** Opens any missing sockets, and closes the sockets for addresses that the host no longer has. Blocks briefly. */

@@ -34,7 +34,7 @@ final class CertificateCheck {
         }
         if (certificates.stream()
                 .anyMatch(certificate -> certificate.origin() == CertificateSource.SELF_SIGNED
-                        || certificate.hasStandIn()
+                        || certificate.fallsBackToLastResort()
                         || certificate.problem().isPresent())) {
             // Report only what is not a problem, because problems are already shown elsewhere.
             List<Problem> findings = new ArrayList<>();
@@ -42,7 +42,7 @@ final class CertificateCheck {
                     .filter(CertificateStatus::isBeingOrdered)
                     .forEach(certificate -> certificate.problem().ifPresent(findings::add));
             List<String> proxied = certificates.stream()
-                    .filter(CertificateStatus::hasStandIn)
+                    .filter(CertificateStatus::fallsBackToLastResort)
                     .map(CertificateStatus::name)
                     .toList();
             if (!proxied.isEmpty()) {
@@ -76,7 +76,8 @@ final class CertificateCheck {
         if (matching.stream().anyMatch(certificate -> isValid(certificate) && !certificate.onlyBehindCloudflare())) {
             return Optional.empty();
         }
-        if (matching.stream().anyMatch(certificate -> certificate.hasStandIn() && !certificate.isBeingOrdered())) {
+        if (matching.stream()
+                .anyMatch(certificate -> certificate.fallsBackToLastResort() && !certificate.isBeingOrdered())) {
             return Optional.of(onlyBehindCloudflare(List.of(host)));
         }
         Problem missing = acme || CertificateNames.isLocal(host)

@@ -49,7 +49,7 @@ function certificateOf(application) {
   if (!certificate) return url && html`<span class="dim">${isHttp(application) ? 'HTTP only' : 'Passthrough'}</span>`;
   const { state, source = '', 'not-after': end } = certificate;
   if (state === 'ordering') return html`<span class="dim">Being ordered</span>`;
-  if (state === 'only-behind-cloudflare') return html`<span>Only behind Cloudflare</span>`;
+  if (state === 'only-behind-cloudflare') return html`<span class="wraps">Only behind Cloudflare</span>`;
   if (state === 'missing') return html`<span class="warning">No certificate</span>`;
   return html`
     <span title=${end && `Valid until ${date(end)}`}><${Icon} name="lock" />${ISSUERS[source] ?? 'Your own'}</span>`;

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.BackendConfig;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.ScrimpSchema;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
@@ -154,6 +155,30 @@ public record LoadedConfig(
                 skipped,
                 onlyOrchestrator,
                 () -> source.load().map(change));
+    }
+
+    /**
+     * Returns a copy with the cluster, the seeds and the admin address of {@code started}, which a reload does not change.
+     * Reloading the copy reads all settings again.
+     */
+    public LoadedConfig withMemberSettingsOf(LoadedConfig started) {
+        ScrimpConfig before = started.config;
+        var kept = new ScrimpConfig(
+                config.role(),
+                before.cluster(),
+                before.seedSource(),
+                before.admin(),
+                config.loadBalancer(),
+                config.backend());
+        List<EffectiveValue> effective = Stream.concat(
+                        started.values.stream().filter(LoadedConfig::isMemberSetting),
+                        values.stream().filter(value -> !isMemberSetting(value)))
+                .toList();
+        return new LoadedConfig(schema, kept, file, effective, warnings, skipped, onlyOrchestrator, source);
+    }
+
+    private static boolean isMemberSetting(EffectiveValue value) {
+        return ScrimpSchema.MEMBER.stream().anyMatch(key -> EffectiveValue.isWithin(value.path(), key.name()));
     }
 
     /** Reads the same files, environment and flags again. */

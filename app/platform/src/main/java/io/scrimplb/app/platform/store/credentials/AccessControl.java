@@ -211,6 +211,10 @@ public final class AccessControl implements Feature, ApiTokens {
         } catch (IllegalStateException notJoinedYet) {
             throw new RefusedException("this load balancer is still starting; try again in a moment");
         }
+        if (!cluster.get().joined() && view.self().address().getAddress().isLoopbackAddress()) {
+            throw new RefusedException(
+                    "this load balancer has not found its own address yet, so an invitation could not name it; run 'scrimp status' to see why");
+        }
         return Stream.concat(Stream.of(view.self()), view.members().stream())
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .map(member -> new Seed(
