@@ -186,6 +186,7 @@ public final class ClusterMembership implements Feature {
         ClusterAddress place = bound;
 
         if (place != null
+                && membership != null
                 && !loaded.config().cluster().secured()
                 && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
             found.add(
