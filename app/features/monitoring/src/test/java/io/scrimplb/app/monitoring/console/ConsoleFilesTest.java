@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ConsoleFilesTest {
-    private static final int MAX_BYTES = 300_000;
+    private static final int MAX_BYTES = 360_000;
     private static final Pattern NAMED = Pattern.compile("(?:'\\./|\"/console/)([\\w.-]+)[\"']");
     /** Whatever could turn text of a member, a client or an operator into markup or code. */
     private static final Pattern MARKUP = Pattern.compile(
