@@ -75,8 +75,8 @@ class DoctorCommandTest {
                         out -> {
                             throw new AssertionError("nobody asks for the status");
                         },
-                        List.of(new Resource(
-                                "GET", "/api/v1/doctor", Access.READ, request -> Reply.json(200, answer)))))) {
+                        List.of(new Resource("GET", "/api/v1/doctor", Access.READ, request -> Reply.json(200, answer))),
+                        (change, author) -> {}))) {
             return run(server.address().getPort());
         }
     }

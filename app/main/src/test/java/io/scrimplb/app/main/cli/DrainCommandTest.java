@@ -188,7 +188,8 @@ class DrainCommandTest {
                                     requests.incrementAndGet();
                                     return drain;
                                 })
-                                .resources()));
+                                .resources(),
+                        (change, author) -> {}));
     }
 
     private Set<String> applications() {

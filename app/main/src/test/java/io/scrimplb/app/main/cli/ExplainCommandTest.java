@@ -81,7 +81,8 @@ class ExplainCommandTest {
                                         () -> status,
                                         List::of,
                                         text -> text)
-                                .resource())));
+                                .resource()),
+                        (change, author) -> {}));
     }
 
     private static EndpointSpec endpoint(String address, int weight, boolean suspected) {

@@ -69,7 +69,8 @@ class OperatorDrainTest {
                                 new Resource("GET", "/api/v1/applications", Access.READ, request -> applications()),
                                 new Resource("GET", "/api/v1/config", Access.READ, request -> loadBalancers()),
                                 new Resource("GET", "/api/v1/config/{kind}/{name}", Access.READ, this::document),
-                                new Resource("PATCH", "/api/v1/config/{kind}/{name}", Access.OPERATE, this::changed))));
+                                new Resource("PATCH", "/api/v1/config/{kind}/{name}", Access.OPERATE, this::changed)),
+                        (change, author) -> {}));
         answers.add(endpoint("fit", 2, ""));
     }
 

@@ -13,9 +13,14 @@ import java.util.function.Supplier;
  * @param metrics writes all metrics in the Prometheus text format
  * @param status writes the state of the process as JSON
  * @param resources the resources to serve in addition to the built-in pages
+ * @param changes receives the changes that resources report in their replies
  */
 public record AdminSources(
-        Supplier<List<String>> notReady, PageWriter metrics, PageWriter status, List<Resource> resources) {
+        Supplier<List<String>> notReady,
+        PageWriter metrics,
+        PageWriter status,
+        List<Resource> resources,
+        Change.Sink changes) {
     public AdminSources {
         resources = List.copyOf(resources);
     }

@@ -24,6 +24,8 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     static final String ADMIN = "admin";
     /** The caller name of a local client that needs no token. */
     public static final String LOCAL = "local";
+    /** The caller name of a console session that was started with a login link. */
+    public static final String CONSOLE = "console";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");
 

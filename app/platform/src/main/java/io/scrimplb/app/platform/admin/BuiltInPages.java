@@ -83,15 +83,21 @@ final class BuiltInPages {
                 request.caller(), request.body().length, () -> answer(resource, request, client));
     }
 
-    private static void answer(Resource resource, AdminRequest request, Consumer<Reply> client) {
+    private void answer(Resource resource, AdminRequest request, Consumer<Reply> client) {
         CompletableFuture<Reply> reply;
         try {
             reply = resource.handler().answerLater(request);
         } catch (RuntimeException | IOException | Error e) {
             reply = CompletableFuture.failedFuture(e);
         }
-        var unused =
-                reply.exceptionally(failure -> failed(request.path(), failure)).thenAccept(client);
+        var unused = reply.thenApply(made -> recordChanges(made, request.caller()))
+                .exceptionally(failure -> failed(request.path(), failure))
+                .thenAccept(client);
+    }
+
+    private Reply recordChanges(Reply reply, Caller caller) {
+        reply.changes().forEach(change -> sources.changes().record(change, caller.author()));
+        return reply;
     }
 
     private static Reply failed(String path, Throwable cause) {

@@ -30,6 +30,15 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
         return equals(SOCKET);
     }
 
+    /**
+     * Returns the author of this caller's changes, for events and the history of documents. It is the caller's name,
+     * which for a user of the console is marked so that it differs from a token with the same name.
+     */
+    public String author() {
+        boolean isSession = ownsProcess && !credential.equals(CredentialRef.NONE);
+        return isSession && !name.equals(ApiToken.CONSOLE) ? name + " in the console" : name;
+    }
+
     /** Creates a caller without a revocable credential. */
     public Caller(String name, Access access, Claims claims) {
         this(name, access, claims, CredentialRef.NONE, false);

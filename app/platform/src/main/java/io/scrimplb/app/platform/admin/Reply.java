@@ -2,21 +2,31 @@ package io.scrimplb.app.platform.admin;
 
 import io.scrimplb.io.Json;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
  * A complete response. Immutable.
  *
  * @param headers the headers to send in addition to the default response headers
+ * @param changes what the request has changed; see {@link #withChange}
  */
-public record Reply(int status, String contentType, byte[] body, Map<String, String> headers) implements HandlerResult {
+public record Reply(int status, String contentType, byte[] body, Map<String, String> headers, List<Change> changes)
+        implements HandlerResult {
 
     public static final Reply BUSY =
             text(503, "too many requests are waiting; try again later").with("Retry-After", "1");
 
     public Reply {
         headers = Map.copyOf(headers);
+        changes = List.copyOf(changes);
+    }
+
+    /** Creates the response to a request that changed nothing. */
+    public Reply(int status, String contentType, byte[] body, Map<String, String> headers) {
+        this(status, contentType, body, headers, List.of());
     }
 
     /**
@@ -70,6 +80,16 @@ public record Reply(int status, String contentType, byte[] body, Map<String, Str
     public Reply with(String name, String value) {
         Map<String, String> more = new HashMap<>(headers);
         more.put(name, value);
-        return new Reply(status, contentType, body, more);
+        return new Reply(status, contentType, body, more, changes);
+    }
+
+    /**
+     * Returns a copy of this reply that reports a change, which the server records as an event with the caller as its
+     * author. The server does so whatever the status is, so call this method only if the change has really been made.
+     */
+    public Reply withChange(Change change) {
+        List<Change> more = new ArrayList<>(changes);
+        more.add(change);
+        return new Reply(status, contentType, body, headers, more);
     }
 }

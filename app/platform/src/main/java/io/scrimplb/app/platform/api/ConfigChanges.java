@@ -73,7 +73,7 @@ final class ConfigChanges {
                 key,
                 content.map(text -> rules.completed(key, text)),
                 expected,
-                request.caller().name(),
+                request.caller().author(),
                 request.parameter("comment").orElse(""));
         Optional<String> refusal = edit.content().flatMap(text -> rules.refusal(key, text));
         if (refusal.isPresent()) {

@@ -226,7 +226,7 @@ public final class ConfigResources {
         Reply reply = changes.save(request, key, Optional.empty(), changes.expected(request, key));
         if (key.kind().equals(DocumentSchema.STATIC_BACKENDS) && !request.isDryRun()) {
             var unused =
-                    overrides.clearAfterRemoval(key.name(), request.caller().name());
+                    overrides.clearAfterRemoval(key.name(), request.caller().author());
         }
         return reply;
     }

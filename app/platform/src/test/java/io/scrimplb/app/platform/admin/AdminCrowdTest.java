@@ -45,7 +45,8 @@ class AdminCrowdTest {
                         out -> {
                             throw new IllegalStateException("nobody asks for it");
                         },
-                        List.of()),
+                        List.of(),
+                        (change, author) -> {}),
                 AdminConnection.Timeouts.DEFAULT);
     }
 

@@ -42,6 +42,15 @@ class AdminServerTest {
                             200,
                             request.variable("name") + " "
                                     + request.parameter("as").orElse("-"))),
+            new Resource(
+                    "PUT",
+                    "/api/v1/sites/{name}",
+                    Access.OPERATE,
+                    request -> Reply.text(200, "saved")
+                            .withChange(
+                                    Change.ofApplication(Change.Kind.CONFIGURATION, request.variable("name"), "changed")
+                                            .withDetail("added a password"))
+                            .with("ETag", "1")),
             new Resource("GET", "/api/v1/offers", Access.ANNOUNCE, request -> Reply.text(200, "none")),
             new Resource("PUT", "/api/v1/offers", Access.ANNOUNCE, request -> Reply.text(200, "taken")),
             new Resource(
@@ -56,6 +65,7 @@ class AdminServerTest {
     private static final String BEARER = "Authorization: Bearer " + TOKEN;
 
     private final List<String> notReady = new CopyOnWriteArrayList<>();
+    private final List<String> events = new CopyOnWriteArrayList<>();
     private AdminServer server;
 
     private AdminServer start(@Nullable String token) throws StartException {
@@ -69,7 +79,8 @@ class AdminServerTest {
                 () -> notReady,
                 out -> out.write("scrimp_routes 3.0\n".getBytes(StandardCharsets.UTF_8)),
                 out -> out.write("{\"version\": \"1.2.3\"}".getBytes(StandardCharsets.UTF_8)),
-                RESOURCES);
+                RESOURCES,
+                (change, author) -> events.add(change.subject() + " " + change.message(author)));
     }
 
     @AfterEach
@@ -356,7 +367,8 @@ class AdminServerTest {
                         },
                         out -> {},
                         out -> {},
-                        List.of()));
+                        List.of(),
+                        (change, author) -> {}));
         assertThat(get("/readyz"))
                 .extracting(Answer::status, Answer::body)
                 .containsExactly(500, "internal error; see the log\n");
@@ -369,6 +381,18 @@ class AdminServerTest {
         assertThat(get("/api/v1/things/a%20b%2Fc?as=x%26y", BEARER).body()).isEqualTo("a b/c x&y\n");
         assertThat(get("/api/v1/things/", BEARER).status()).isEqualTo(404);
         assertThat(get("/api/v1/things/a/b", BEARER).status()).isEqualTo(404);
+    }
+
+    @Test
+    void aChangeThatAResourceReportsIsRecordedWithItsAuthor() throws Exception {
+        start(TOKEN);
+        assertThat(put("/api/v1/sites/blog", "{}").status()).isEqualTo(401);
+        assertThat(put("/api/v1/offers", "{}", BEARER).status()).isEqualTo(200);
+        assertThat(events).isEmpty();
+
+        put("/api/v1/sites/blog", "{}", BEARER);
+
+        assertThat(events).containsExactly("blog changed by admin: added a password");
     }
 
     @Test

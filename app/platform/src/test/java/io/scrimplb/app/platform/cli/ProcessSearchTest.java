@@ -89,7 +89,8 @@ class ProcessSearchTest {
                 role,
                 Optional.of(state),
                 List::of,
-                () -> new AdminSources(List::of, page -> {}, status -> {}, List.of(who, owner)));
+                () -> new AdminSources(
+                        List::of, page -> {}, status -> {}, List.of(who, owner), (change, author) -> {}));
         ends.add(admin::close);
         admin.open(new FeatureContext());
         admin.start();

@@ -200,6 +200,7 @@ public final class BackendCore {
                 () -> context.notReady().stream().limit(1).toList(),
                 context.metrics()::scrape,
                 StatusJson.of(this::status),
-                context.resources());
+                context.resources(),
+                (change, author) -> {});
     }
 }

@@ -511,7 +511,12 @@ public final class BalancerCore {
 
     /** Returns the data sources of the admin server. They are incomplete until all features have opened. */
     public AdminSources adminSources() {
-        return new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(status::now), context.resources());
+        return new AdminSources(
+                readiness::notReady,
+                metrics::scrape,
+                StatusJson.of(status::now),
+                context.resources(),
+                (change, author) -> report(ClusterEvent.of(change, author)));
     }
 
     public List<BalancerExtension> extensions() {

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.status;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
 
@@ -59,6 +60,10 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
                     : new Target(problem.object(), problem.summary(), "", "");
         }
 
+        public static Target of(Change change) {
+            return change.isOfApplication() ? ofApplication(change.subject()) : named(change.subject());
+        }
+
         public Target withMachine(String name) {
             return new Target(object, label, application, name);
         }
@@ -72,6 +77,12 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
 
     public ClusterEvent(Severity severity, String kind, Target target, String message) {
         this(severity, kind, target, message, "");
+    }
+
+    /** Creates the event for a change that was made through this load balancer's admin API. */
+    public static ClusterEvent of(Change change, String author) {
+        return new ClusterEvent(
+                Severity.INFO, change.kind().eventKind(), Target.of(change), change.message(author), change.revision());
     }
 
     public static ClusterEvent info(String kind, Target target, String message) {

@@ -54,7 +54,8 @@ public final class ConsoleDomain implements AutoCloseable {
         List<Resource> resources = new ArrayList<>(sessions.onDomain());
         resources.addAll(pages.resources());
         this.responder = new AdminResponder(
-                new AdminSources(pages.notReady(), pages.metrics(), pages.status(), resources), tokens);
+                new AdminSources(pages.notReady(), pages.metrics(), pages.status(), resources, pages.changes()),
+                tokens);
     }
 
     /**

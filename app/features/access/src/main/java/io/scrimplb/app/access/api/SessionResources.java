@@ -5,6 +5,7 @@ import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.ApiToken;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
@@ -49,9 +50,6 @@ public final class SessionResources {
      * which browsers do not send, so it stays out of logs.
      */
     private static final String LANDING = "/#/login/";
-
-    /** The user name for sessions started from a link. */
-    private static final String LINK_USER = "console";
 
     /**
      * Maximum number of pending password checks per client; further attempts get 429. The limit is per client, because
@@ -332,7 +330,7 @@ public final class SessionResources {
                         && config.get().flatMap(ConsoleConfig::domain).isPresent()
                 ? Optional.of("the console is not served at its domain; run 'scrimp status' for the reason")
                 : Optional.empty();
-        return sessions.ticket(new ConsoleSessions.User(LINK_USER, operator, ""))
+        return sessions.ticket(new ConsoleSessions.User(ApiToken.CONSOLE, operator, ""))
                 .thenApply(ticket -> {
                     String url = base + LANDING + ticket.text();
                     return Reply.jsonLine(
@@ -352,7 +350,7 @@ public final class SessionResources {
      * secret.
      */
     public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
-        return sessions.ticket(new ConsoleSessions.User(LINK_USER, true, ""))
+        return sessions.ticket(new ConsoleSessions.User(ApiToken.CONSOLE, true, ""))
                 .thenApply(ticket -> adminUrl(admin) + LANDING + ticket.text());
     }
 

@@ -56,7 +56,8 @@ class DrainResourcesTest {
                         out -> {
                             throw new AssertionError("nobody asks for the status");
                         },
-                        new DrainResources(() -> Optional.of(new DrainControl(reports, tracker))).resources()));
+                        new DrainResources(() -> Optional.of(new DrainControl(reports, tracker))).resources(),
+                        (change, author) -> {}));
     }
 
     @AfterEach

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.platform.admin.ApiToken;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.process.Difference;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.Document;
@@ -52,7 +52,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                 events.add(ClusterEvent.warning(
                         "configuration-change-lost",
                         target(lost.key()),
-                        "the change by " + lost.author() + " at " + lost.time()
+                        "the change made " + Change.attribution(lost.author()) + " at " + lost.time()
                                 + " was overwritten by a later change at another load balancer; it is kept as revision "
                                 + lost.id()));
             }
@@ -75,7 +75,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
 
     private static String text(Revision revision) {
         String did = revision.content().isPresent() ? "changed " : "deleted ";
-        String who = revision.author().equals(ApiToken.LOCAL) ? "on the load balancer" : "by " + revision.author();
+        String who = Change.attribution(revision.author());
         return did + who + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
     }
 }
