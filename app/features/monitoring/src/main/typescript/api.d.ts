@@ -48,6 +48,8 @@ declare namespace Api {
   type Version = Schemas['Version'];
   type Wildcard = Get<'wildcards'>['wildcards'][number];
 
+  type LostProtection = Schemas['LostProtection'];
+
   /** The answer to a change. A plain text becomes its message. */
   type Change = Partial<Json<Responses['Change']> & Pick<Described<'POST', 'local-applications'>, 'notes'>>;
 

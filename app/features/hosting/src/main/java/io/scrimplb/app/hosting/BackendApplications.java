@@ -59,7 +59,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void open(FeatureContext context) {
-        context.addResources(ApplicationResources.of(hosted, Optional.empty(), () -> ApplicationDefaults.BUILT_IN));
+        context.addResources(ApplicationResources.of(
+                hosted, Optional.empty(), Optional.empty(), () -> ApplicationDefaults.BUILT_IN));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting;
 
 import io.scrimplb.app.hosting.announce.ApplicationDocuments;
 import io.scrimplb.app.hosting.announce.HostedApplications;
+import io.scrimplb.app.hosting.announce.LastChanges;
 import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.cli.ApplicationCommands;
@@ -70,9 +71,13 @@ public final class HostingModule implements FeatureModule {
         balancer.add(FeatureGroup.OWN_APPLICATIONS, own);
         balancer.add(Feature.onOpen(context -> {
             var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
+            var history =
+                    new LastChanges(hosted.changes(), documents, balancer.store(), balancer.config(), balancer.files());
+            own.setHistory(history);
             context.addResources(ApplicationResources.of(
                     hosted,
                     Optional.of(documents),
+                    Optional.of(history),
                     () -> balancer.config()
                             .loaded()
                             .config()

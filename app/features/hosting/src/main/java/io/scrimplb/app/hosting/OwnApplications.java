@@ -2,6 +2,8 @@ package io.scrimplb.app.hosting;
 
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
+import io.scrimplb.app.hosting.announce.LastChanges;
+import io.scrimplb.app.hosting.api.LocalApplicationResources;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -41,6 +43,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     /** Logs the reason when a load balancer rejects one of this machine's applications. */
     private final RefusalReports refusals = new RefusalReports();
 
+    private volatile Optional<LastChanges> history = Optional.empty();
     private volatile boolean hadAny;
     private volatile boolean moving;
 
@@ -63,6 +66,16 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     HostedApplications hosted() {
         return hosted;
+    }
+
+    /** The history needs the store of the shared configuration, which exists only once the features are opened. */
+    void setHistory(LastChanges opened) {
+        history = Optional.of(opened);
+    }
+
+    @Override
+    public Optional<String> undoPath(String revision) {
+        return history.flatMap(known -> known.changeOf(revision)).map(LocalApplicationResources::undoPath);
     }
 
     @Override

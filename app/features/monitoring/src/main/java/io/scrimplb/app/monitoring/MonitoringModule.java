@@ -34,6 +34,7 @@ import io.scrimplb.app.monitoring.report.LocalReport;
 import io.scrimplb.app.monitoring.report.Overview;
 import io.scrimplb.app.monitoring.report.SavedHistory;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
+import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
@@ -136,6 +137,14 @@ public final class MonitoringModule implements FeatureModule {
         addReports(balancer, requestLogs, events, changes);
     }
 
+    /** An extension knows which other writes belong to a change, but only an administrator may use its undo. */
+    private static Optional<String> undoPath(BalancerCore balancer, String revision, Caller caller) {
+        return balancer.extensions().stream()
+                .filter(extension -> caller.ownsProcess())
+                .flatMap(extension -> extension.undoPath(revision).stream())
+                .findFirst();
+    }
+
     private static void addReports(
             BalancerCore balancer, RequestLogs requestLogs, EventLog events, ConfigurationChanges changes) {
         ProxyEngine proxy = balancer.proxy();
@@ -193,7 +202,12 @@ public final class MonitoringModule implements FeatureModule {
                 status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(balancer);
-            to.addResources(new FleetResources(fleet, overview, changes::isCurrent).all());
+            to.addResources(new FleetResources(
+                            fleet,
+                            overview,
+                            (revision, caller) ->
+                                    undoPath(balancer, revision, caller).or(() -> changes.undoPath(revision)))
+                    .all());
             to.addResources(ConsoleFiles.resources());
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(

@@ -52,7 +52,7 @@ class ConsoleFormsIT {
         assertThat(browser.text(DIALOG)).contains("Valid until", "turns on HTTPS", "blog.example.com");
         inspect("upload-checked");
         activate("Upload anyway");
-        browser.awaitText("#notice", "saved");
+        browser.awaitText("#notice", "was uploaded");
         browser.awaitText("#certificates", "Uploaded");
         browser.awaitText("#certificates tr:has(.mark.warning)", "blog.example.com");
         inspect("upload-listed");

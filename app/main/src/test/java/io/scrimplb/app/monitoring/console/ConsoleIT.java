@@ -449,7 +449,7 @@ class ConsoleIT {
         browser.press("Undo: shop");
         browser.awaitText("dialog", "Undo this change?");
         browser.press("Undo");
-        browser.awaitText("#events", "Undo: shop");
+        browser.awaitText("#events", "settings of instances removed");
         assertThat(cluster.send("GET", "config/applications/shop", "")).doesNotContain("draining");
     }
 

@@ -155,6 +155,48 @@ class ManagingSitesIT {
     }
 
     @Test
+    void theRemovalOfAPasswordOrOfASiteIsUndoneAndAnUndoThatExposesTheSiteWarnsFirst() throws Exception {
+        machine.send(
+                "POST",
+                "local-applications",
+                "{\"application\": \"notes=%d,notes.test\", \"settings\": {\"password\": \"%s\"}}"
+                        .formatted(machine.application(), USER));
+        go("apps/notes/edit");
+        browser.click("[name=login][value=none]");
+        browser.press("Save");
+        awaitStatus("notes", 200);
+        browser.awaitText("#events", "changed by admin: password removed");
+
+        browser.click("#notice button");
+        browser.awaitText("dialog", "Undo this change?");
+        assertThat(browser.text("dialog")).doesNotContain("will lose");
+        browser.press("Undo");
+        browser.awaitText("#notice", "The change was undone.");
+        awaitStatus("notes", 401);
+
+        browser.awaitText("#events", "password added");
+        browser.press("Undo: notes");
+        browser.awaitText("dialog", "will lose its password");
+        browser.picture("undo");
+        assertThat(browser.barriers()).isEmpty();
+        browser.keys(Keys.ENTER);
+        Browser.until("the dialog is closed", () -> browser.text("dialog").isEmpty());
+        assertThat(machine.request("notes", "/")).isEqualTo(401);
+
+        browser.press("Remove");
+        browser.press("Remove notes.test");
+        browser.awaitText("#notice", "was removed.");
+        awaitStatus("notes", 503);
+        go("events?filter=notes");
+        browser.awaitText("#events", "removed by admin");
+        browser.press("Undo: notes");
+        browser.awaitText("dialog", "Undo this change?");
+        browser.press("Undo");
+        awaitStatus("notes", 401);
+        assertThat(machine.response("notes", "/", ANNA)).startsWith("HTTP/1.1 200");
+    }
+
+    @Test
     void removingALabelledContainerSaysWhereItIsDefinedAndOffersToTakeItOffline() throws Exception {
         engine.run(ScriptedEngine.container("git", "127.0.0.1", machine.application(), "scrimp.domains=git.test"));
         awaitStatus("git", 200);

@@ -9,17 +9,19 @@ import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
 final class ConfigChanges {
-    private record Preview(String message, List<JsonDiff> changes) {}
+    private record Preview(String message, List<JsonDiff> changes, List<LostProtection> lostProtection) {}
 
     private final ConfigStore store;
     private final ConfigurationRules rules;
@@ -107,9 +109,10 @@ final class ConfigChanges {
         return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());
     }
 
-    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key) {
+    private Reply dryRun(Configuration before, Configuration candidate, DocumentKey key) {
         List<JsonDiff> changes = JsonDiff.between(content(before, key), content(candidate, key));
-        return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes));
+        List<LostProtection> lost = rules.lostProtection(Map.of(key, candidate.content(key)), List.of(), List.of());
+        return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes, lost));
     }
 
     private static ObjectNode content(Configuration configuration, DocumentKey key) {

@@ -65,7 +65,7 @@ public final class OverrideCleaner {
                 Optional.of(override.remove(keys).toString()),
                 current.revision(key).map(Revision::id),
                 author,
-                "Remove " + name);
+                "");
         try {
             if (store.save(edit).replication().isUnsaved()) {
                 return failure(key, cleared, "no load balancer has saved the change");

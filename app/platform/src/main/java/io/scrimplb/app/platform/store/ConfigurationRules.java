@@ -1,7 +1,9 @@
 package io.scrimplb.app.platform.store;
 
+import io.scrimplb.app.model.application.Application;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -45,6 +47,19 @@ public interface ConfigurationRules {
     /** Returns why an operator's edit must not be saved now although it may be valid, or empty. */
     default Optional<String> refusal(DocumentKey key, String content) {
         return Optional.empty();
+    }
+
+    /**
+     * Returns the protection that applications would lose through an edit of documents and of an application file. An
+     * application that the edit removes loses nothing, because it is no longer served.
+     *
+     * @param documents the new content of each edited document, or empty to delete it
+     * @param fileBefore the definitions in the edited file, if there is one
+     * @param fileAfter the definitions that replace them
+     */
+    default List<LostProtection> lostProtection(
+            Map<DocumentKey, Optional<String>> documents, List<Application> fileBefore, List<Application> fileAfter) {
+        return List.of();
     }
 
     /** Saves an edit that the console or a command has made at this load balancer. Blocks; see {@link ConfigStore#save}. */

@@ -34,6 +34,7 @@ import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.StaticBackends;
@@ -63,6 +64,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -485,12 +487,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     @Override
     public SaveResult save(ConfigStore store, Edit edit) throws StoreException {
         SharedConfigReader.Result current = documents.read();
-        var reader = new SharedConfigReader(current);
-        synchronized (candidateLock) {
-            reader.put(edit.key().kind(), edit.key().name(), edit.content(), Lineage.NONE);
-        }
-        LossReports.Settings before = settingsWith(current.config(), edit.key());
-        LossReports.Settings after = settingsWith(reader.result().config(), edit.key());
+        Set<DocumentKey> edited = Set.of(edit.key());
+        LossReports.Settings before = settingsWith(current.config(), edited, List.of());
+        LossReports.Settings after = settingsWith(with(current, Map.of(edit.key(), edit.content())), edited, List.of());
         editListener.accept(before, after);
         try {
             return store.save(edit);
@@ -500,19 +499,42 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    private LossReports.Settings settingsWith(SharedConfig shared, DocumentKey edited) {
-        boolean isDefinition = edited.kind().equals("static-backends") && shared.hasStaticBackend(edited.name());
+    @Override
+    public List<LostProtection> lostProtection(
+            Map<DocumentKey, Optional<String>> edits, List<Application> fileBefore, List<Application> fileAfter) {
+        SharedConfigReader.Result current = documents.read();
+        return LossReports.predict(
+                settingsWith(current.config(), edits.keySet(), fileBefore),
+                settingsWith(with(current, edits), edits.keySet(), fileAfter),
+                control.status().registry().definitions());
+    }
+
+    private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {
+        var reader = new SharedConfigReader(current);
+        synchronized (candidateLock) {
+            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, Lineage.NONE));
+        }
+        return reader.result().config();
+    }
+
+    /** Returns the settings on one side of an edit. A document takes precedence over a file, so it comes last. */
+    private LossReports.Settings settingsWith(SharedConfig shared, Set<DocumentKey> edited, List<Application> inFile) {
+        Set<String> names = edited.stream()
+                .filter(key -> key.kind().equals(DocumentSchema.STATIC_BACKENDS))
+                .map(DocumentKey::name)
+                .filter(shared::hasStaticBackend)
+                .collect(Collectors.toSet());
+        Stream<Application> inDocuments =
+                staticBackendConfigs(shared).stream().filter(backend -> names.contains(backend.name()));
         return new LossReports.Settings(
                 loaded.config().loadBalancer().defaults().with(shared),
-                staticBackendConfigs(shared).stream()
-                        .filter(backend -> isDefinition && backend.name().equals(edited.name()))
-                        .toList());
+                Stream.concat(inFile.stream(), inDocuments).toList());
     }
 
     /** Announces that the console or a command is about to replace the definitions in a file. Never blocks. */
     public void announceEdit(List<Application> before, List<Application> after) {
-        ApplicationDefaults defaults = loaded.config().loadBalancer().defaults().with(shared());
-        editListener.accept(new LossReports.Settings(defaults, before), new LossReports.Settings(defaults, after));
+        SharedConfig shared = shared();
+        editListener.accept(settingsWith(shared, Set.of(), before), settingsWith(shared, Set.of(), after));
     }
 
     /** @param listener receives the settings before and after an edit that is about to be made; must not block */

@@ -66,6 +66,14 @@ public interface BalancerExtension {
         return Optional.empty();
     }
 
+    /**
+     * Returns the path of the API call with which an administrator of this process can undo the change that an event's
+     * revision names, or empty if this extension cannot undo it.
+     */
+    default Optional<String> undoPath(String revision) {
+        return Optional.empty();
+    }
+
     /** Returns whether the extension offers an application that has no explicit listen port. */
     default boolean usesDefaultPort() {
         return false;

@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Entry;
@@ -21,6 +22,7 @@ import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.UntrustedText;
 import java.time.Clock;
 import java.time.Duration;
@@ -35,7 +37,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -135,6 +139,27 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     public void editing(Settings before, Settings after, Map<String, Definition> inForce) {
         enforced.recordEdit(checksIn(before, inForce), checksIn(after, inForce));
         save();
+    }
+
+    /** Returns what the applications that remain after an edit would lose through it. Thread-safe. */
+    public static List<LostProtection> predict(Settings before, Settings after, Map<String, Definition> inForce) {
+        Set<String> remaining = new TreeSet<>(inForce.keySet());
+        before.definitions().forEach(application -> remaining.remove(application.name()));
+        after.definitions().forEach(application -> remaining.add(application.name()));
+        Function<String, List<Check>> had = checksIn(before, inForce);
+        Function<String, List<Check>> left = checksIn(after, inForce);
+        List<LostProtection> losses = new ArrayList<>();
+        for (String name : remaining) {
+            List<String> kinds = had.apply(name).stream()
+                    .filter(check -> !check.isKeptBy(left.apply(name)))
+                    .map(check -> check.kind() == Check.Kind.ALLOW_LIST ? "allow" : KebabCase.of(check.kind()))
+                    .distinct()
+                    .toList();
+            if (!kinds.isEmpty()) {
+                losses.add(new LostProtection(name, kinds));
+            }
+        }
+        return losses;
     }
 
     @Override

@@ -105,6 +105,13 @@ public final class ApplicationChanges implements MembershipEvents {
             this(name, before, after, setsTarget, List.of());
         }
 
+        /** Returns the applications that either version of the file defines, beginning with the named one. */
+        public List<String> names() {
+            Stream<String> defined = Stream.concat(before.applications().stream(), after.applications().stream())
+                    .map(Application::name);
+            return Stream.concat(Stream.of(name), defined).distinct().toList();
+        }
+
         /** Returns the first endpoint of each new or modified application. */
         List<Application> changed() {
             return after.applications().stream()
@@ -321,6 +328,57 @@ public final class ApplicationChanges implements MembershipEvents {
         // An invalid file may hold paths that a less trusted user has written, and those must not become allowed.
         return checked(
                 new Change(name, before, before.errors().isEmpty() ? after.withMissingDirsAllowed() : after, false));
+    }
+
+    /**
+     * Returns what has happened to an application's file, or empty if its text is the same.
+     *
+     * @param before the result of {@link #savedFile} at the earlier time
+     */
+    public Optional<Change> since(String name, Optional<ApplicationFile> before) {
+        return before.map(file -> new Change(name, file, file.reread(), false))
+                .or(() -> savedFile(name).map(created -> new Change(name, created.deleted(), created, false)))
+                .filter(change -> !change.before().text().equals(change.after().text()));
+    }
+
+    /** Like {@link #file}, but does not care whether the application is also defined elsewhere. */
+    public Optional<ApplicationFile> savedFile(String name) {
+        return files.find(name);
+    }
+
+    ApplicationFile fileNamed(String fileName) throws RefusedException {
+        try {
+            return files.named(fileName);
+        } catch (IOException e) {
+            throw new RefusedException(IoErrorText.text(e));
+        }
+    }
+
+    /**
+     * Prepares the return of a file to an earlier text. Unlike an edit, that may remove applications, but it does not
+     * extend {@code allowed-dirs}.
+     *
+     * @param text empty if the file did not exist
+     */
+    Change planReturn(String name, ApplicationFile present, String text) throws RefusedException {
+        ApplicationFile earlier = text.isEmpty() ? present.deleted() : present.withText(text);
+        if (!earlier.errors().isEmpty()) {
+            throw new RefusedException(
+                    "the earlier file is no longer valid: " + earlier.errors().get(0));
+        }
+        return new Change(name, present, earlier, false);
+    }
+
+    /** Like {@link #apply}, for a change from {@link #planReturn}. */
+    synchronized void applyReturn(Change change) throws RefusedException {
+        if (change.after().applications().isEmpty()) {
+            save(change.after(), change.name());
+        } else {
+            var unused = apply(change);
+        }
+        change.names().stream()
+                .filter(name -> change.after().endpoints(name).isEmpty())
+                .forEach(this::finishRemoval);
     }
 
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {

@@ -58,6 +58,23 @@ public final class ApplicationDocuments {
         });
     }
 
+    /** Checks that a document is valid, and that its routes are free. */
+    void check(String name, ObjectNode content) throws RefusedException {
+        var unused = changes.ask(
+                Inquiry.Question.ADDING,
+                parse(new DocumentKey(KIND, name), content).get(0));
+    }
+
+    /** Creates or replaces a document that has passed {@link #check}. */
+    void put(String name, ObjectNode content, String author) throws RefusedException {
+        Optional<Stored> present = find(name);
+        if (present.isPresent()) {
+            var unused = apply(present.get(), content, author);
+        } else {
+            var unused = save(new DocumentKey(KIND, name), Optional.of(content), Edit.NO_DOCUMENT, author);
+        }
+    }
+
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
         Application edited = parse(before.key(), content).get(0);
@@ -173,8 +190,7 @@ public final class ApplicationDocuments {
     }
 
     /** Returns the new revision once it is in effect. */
-    private String save(DocumentKey key, Optional<ObjectNode> content, String expected, String author)
-            throws RefusedException {
+    String save(DocumentKey key, Optional<ObjectNode> content, String expected, String author) throws RefusedException {
         try {
             SaveResult saved = rules.save(
                     store, new Edit(key, content.map(ObjectNode::toString), Optional.of(expected), author, ""));

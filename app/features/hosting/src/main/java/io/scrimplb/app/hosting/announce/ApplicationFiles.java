@@ -140,6 +140,11 @@ final class ApplicationFiles implements ApplicationSource {
         return source.flatMap(files -> files.directory().find(name));
     }
 
+    /** See {@link ApplicationDirectory#file}. */
+    synchronized ApplicationFile named(String fileName) throws IOException {
+        return open().directory().file(fileName);
+    }
+
     /** Returns an empty, unsaved file for a new application. */
     synchronized ApplicationFile create(String name) throws IOException {
         return open().directory().create(name);

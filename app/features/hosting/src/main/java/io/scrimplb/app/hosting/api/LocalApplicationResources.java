@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
+import io.scrimplb.app.hosting.announce.LastChanges;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
@@ -14,18 +15,22 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.ChangeSummary;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +47,7 @@ public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
 
     private static final Logger log = LoggerFactory.getLogger(LocalApplicationResources.class);
+    private static final String VALID = "valid; nothing was changed";
     private static final Reply UNKNOWN = Reply.text(404, "this process has no application with that name");
 
     static final Reply FORBIDDEN = Reply.text(
@@ -107,27 +113,37 @@ public final class LocalApplicationResources {
     /** Whether clients can use an application; see {@link ApplicationChanges#examine}. */
     public record Checked(Placement.State state, List<String> findings) {}
 
-    /** The response to {@code scrimp remove}. */
-    public record Removed(String message, List<String> notes) {}
+    /** The response to a removal or an undo. */
+    public record Done(String message, List<String> notes) {}
+
+    private record UndoPreview(String message, List<LostProtection> lostProtection) {}
 
     private final ApplicationChanges changes;
     private final Optional<ApplicationDocuments> documents;
+    private final Optional<LastChanges> history;
 
-    private LocalApplicationResources(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
+    private LocalApplicationResources(
+            ApplicationChanges changes, Optional<ApplicationDocuments> documents, Optional<LastChanges> history) {
+        this.history = history;
         this.changes = changes;
         this.documents = documents;
     }
 
-    static List<Resource> of(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
-        var resources = new LocalApplicationResources(changes, documents);
-        return List.of(
+    /** Only a load balancer has {@code documents} and a {@code history}. */
+    static List<Resource> of(
+            ApplicationChanges changes, Optional<ApplicationDocuments> documents, Optional<LastChanges> history) {
+        var resources = new LocalApplicationResources(changes, documents, history);
+        List<Resource> all = new ArrayList<>(List.of(
                 new Resource("GET", "/api/v1/address-scope", Access.OPERATE, resources::scope),
                 new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
                 new Resource("GET", PATH + "/{name}", Access.OPERATE, resources::show),
                 new Resource("GET", PATH + "/{name}/check", Access.OPERATE, resources::check),
                 new Resource("PUT", PATH + "/{name}", Access.OPERATE, resources::edit),
-                new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove));
+                new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove)));
+        history.ifPresent(known -> all.add(
+                new Resource("POST", undoPath("{id}"), Access.OPERATE, request -> resources.undo(request, known))));
+        return all;
     }
 
     /** Tells the console whether a target belongs in an application of this machine, instead of a shared document. */
@@ -213,36 +229,44 @@ public final class LocalApplicationResources {
         return answer(request, () -> {
             AddRequest wanted = body(request, AddRequest.class, "{\"application\": \"NAME=PORT,DOMAIN\"}");
             ApplicationFlag flag = ApplicationFlag.parseChange(wanted.application());
-            ObjectNode settings = wanted.settings().orElseGet(Json::object);
-            Stored stored = document(ApplicationVersion.nameIn(flag.name()));
-            return stored == null
-                    ? save(request, changes.plan(flag, settings), wanted.revision())
-                    : save(
-                            request,
-                            stored,
-                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
-                            !flag.target().isEmpty(),
-                            wanted.revision());
+            return recorded(request, ApplicationVersion.nameIn(flag.name()), () -> add(request, flag, wanted));
         });
+    }
+
+    private Reply add(AdminRequest request, ApplicationFlag flag, AddRequest wanted)
+            throws ApplicationChanges.RefusedException {
+        ObjectNode settings = wanted.settings().orElseGet(Json::object);
+        Stored stored = document(ApplicationVersion.nameIn(flag.name()));
+        return stored == null
+                ? save(request, changes.plan(flag, settings), wanted.revision())
+                : save(
+                        request,
+                        stored,
+                        () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
+                        !flag.target().isEmpty(),
+                        wanted.revision());
     }
 
     private Reply edit(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
-        return answer(request, () -> {
-            EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
-            Stored stored = document(name);
-            if (stored != null) {
-                return save(
-                        request,
-                        stored,
-                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
-                        false,
-                        wanted.revision());
-            }
-            ApplicationFile file =
-                    changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
-            return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
-        });
+        return answer(request, () -> recorded(request, name, () -> edit(request, name)));
+    }
+
+    private Reply edit(AdminRequest request, String name)
+            throws ApplicationChanges.RefusedException, RequestRefusedException {
+        EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
+        Stored stored = document(name);
+        if (stored != null) {
+            return save(
+                    request,
+                    stored,
+                    () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
+                    false,
+                    wanted.revision());
+        }
+        ApplicationFile file =
+                changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
+        return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
     }
 
     private <T> T body(AdminRequest request, Class<T> type, String example) throws RequestRefusedException {
@@ -299,10 +323,10 @@ public final class LocalApplicationResources {
                     move.get(),
                     documents
                             .orElseThrow()
-                            .move(before, move.get(), request.caller().name()));
+                            .move(before, move.get(), request.caller().author()));
         }
         Placement served =
-                documents.orElseThrow().apply(before, content, request.caller().name());
+                documents.orElseThrow().apply(before, content, request.caller().author());
         return Reply.json(200, new Added(Optional.empty(), served.urls(), served.localHttps(), served.notes(), place));
     }
 
@@ -317,7 +341,7 @@ public final class LocalApplicationResources {
     }
 
     private Reply validated() {
-        return Reply.jsonLine(200, Json.object().put("message", "valid; nothing was changed"));
+        return Reply.jsonLine(200, Json.object().put("message", VALID));
     }
 
     @FunctionalInterface
@@ -327,9 +351,10 @@ public final class LocalApplicationResources {
 
     /** Runs an action under a lock, so that no other change can occur between checking a change and applying it. */
     private synchronized Reply answer(AdminRequest request, Action action) throws RequestRefusedException {
-        if (!request.caller().ownsProcess()) {
-            return FORBIDDEN;
-        }
+        return request.caller().ownsProcess() ? run(action) : FORBIDDEN;
+    }
+
+    private static Reply run(Action action) throws RequestRefusedException {
         try {
             return action.run();
         } catch (IllegalArgumentException e) {
@@ -339,23 +364,88 @@ public final class LocalApplicationResources {
         }
     }
 
-    private Reply remove(AdminRequest request) throws RequestRefusedException {
-        String name = request.variable("name");
+    /**
+     * Runs an action that may change an application. Whatever it has changed, even if it then failed, gets an event and
+     * can be undone. The events for documents come from the store, because every load balancer sees those.
+     */
+    private Reply recorded(AdminRequest request, String name, Action action) throws RequestRefusedException {
+        if (request.isDryRun()) {
+            return run(action);
+        }
+        Optional<ApplicationFile> fileBefore = changes.savedFile(name);
+        Optional<LastChanges.Revisions> documentsBefore = history.map(known -> known.revisionsOf(name));
+        Reply reply = run(action);
+        Optional<ApplicationChanges.Change> file = changes.since(name, fileBefore);
+        Optional<String> id =
+                documentsBefore.flatMap(before -> history.orElseThrow().remember(before, file));
+        for (Change change : file.map(LocalApplicationResources::describe).orElse(List.of())) {
+            reply = reply.withChange(change.subject().equals(name) ? change.withRevision(id.orElse("")) : change);
+        }
+        return id.isPresent() ? reply.with("Link", "<" + undoPath(id.get()) + ">; rel=\"undo\"") : reply;
+    }
+
+    /** Describes the change of a file for the named application, and for each other one that it affects. */
+    private static List<Change> describe(ApplicationChanges.Change file) {
+        return file.names().stream()
+                .filter(name -> name.equals(file.name())
+                        || !Application.haveSameContent(
+                                file.before().endpoints(name), file.after().endpoints(name)))
+                .map(name -> describe(name, file.before(), file.after()))
+                .toList();
+    }
+
+    private static Change describe(String name, ApplicationFile before, ApplicationFile after) {
+        Function<String, Change> change = action -> Change.ofApplication(Change.Kind.CONFIGURATION, name, action);
+        JsonNode keys = after.keys(name).orElse(null);
+        if (keys == null) {
+            return change.apply("removed");
+        }
+        if (!before.errors().isEmpty()) {
+            return change.apply("corrected");
+        }
+        return before.keys(name)
+                .map(former -> change.apply("changed").withDetail(ChangeSummary.between(former, keys)))
+                .orElseGet(() -> change.apply("added").withDetail(ChangeSummary.ofNew(keys)));
+    }
+
+    /** Returns the path of the call that undoes the change with the given ID. */
+    public static String undoPath(String id) {
+        return "/api/v1/local-changes/" + id + "/undo";
+    }
+
+    private Reply undo(AdminRequest request, LastChanges known) throws RequestRefusedException {
+        String id = request.variable("id");
         return answer(request, () -> {
             if (request.isDryRun()) {
-                return Reply.text(400, "nothing was changed; a removal does not support dry-run");
+                return Reply.jsonLine(200, new UndoPreview(VALID, known.check(id)));
             }
-            Stored stored = document(name);
-            Optional<List<String>> notes = stored == null
-                    ? changes.remove(name)
-                    : Optional.of(documents
-                            .orElseThrow()
-                            .remove(stored, request.caller().name()));
-            if (notes.isEmpty()) {
-                return UNKNOWN;
-            }
-            log.info("{} has removed {}", request.caller().name(), QuotedText.line(name));
-            return Reply.jsonLine(200, new Removed("removed", notes.get()));
+            String name = known.applicationOf(id);
+            return recorded(request, name, () -> {
+                known.undo(id, request.caller().author());
+                log.info("{} has undone the last change to {}", request.caller().name(), name);
+                return Reply.jsonLine(200, new Done("undone", List.of()));
+            });
         });
+    }
+
+    private Reply remove(AdminRequest request) throws RequestRefusedException {
+        String name = request.variable("name");
+        return answer(request, () -> recorded(request, name, () -> remove(request, name)));
+    }
+
+    private Reply remove(AdminRequest request, String name) throws ApplicationChanges.RefusedException {
+        if (request.isDryRun()) {
+            return Reply.text(400, "nothing was changed; a removal does not support dry-run");
+        }
+        Stored stored = document(name);
+        Optional<List<String>> notes = stored == null
+                ? changes.remove(name)
+                : Optional.of(
+                        documents.orElseThrow().remove(stored, request.caller().author()));
+        if (notes.isEmpty()) {
+            return UNKNOWN;
+        }
+        log.info("{} has removed {}", request.caller().name(), QuotedText.line(name));
+        return Reply.jsonLine(200, new Done("removed", notes.get()));
     }
 }

@@ -8,8 +8,8 @@ import io.scrimplb.app.hosting.api.LocalApplicationResources.AddRequest;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.Added;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.Checked;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.Definition;
+import io.scrimplb.app.hosting.api.LocalApplicationResources.Done;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.EditRequest;
-import io.scrimplb.app.hosting.api.LocalApplicationResources.Removed;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -337,7 +337,7 @@ public final class ApplicationCommands {
         return CommandSpecs.setAction(spec, () -> {
             String name = QuotedText.line(named.get());
             String target = path(name);
-            List<Removed> removed = new ArrayList<>();
+            List<Done> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
             String refused = name + " was not removed: ";
             ProcessSearch search = search(context, flags);
@@ -349,7 +349,7 @@ public final class ApplicationCommands {
                     throw failure(process, reply, refused);
                 }
                 if (reply.ok()) {
-                    removed.add(ProcessApi.bind(reply.json(), Removed.class));
+                    removed.add(ProcessApi.bind(reply.json(), Done.class));
                 }
             }
             if (removed.isEmpty()) {

@@ -10,6 +10,7 @@ import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.Overview;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.Json;
@@ -19,6 +20,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
@@ -31,16 +34,16 @@ public final class FleetResources {
 
     private final FleetView fleet;
     private final Overview overview;
-    private final Predicate<String> isCurrent;
+    private final BiFunction<String, Caller, Optional<String>> undoPath;
 
     /**
-     * @param isCurrent tests whether a revision is the latest one of its configuration document. Undo is offered only
-     *     for the latest revision
+     * @param undoPath returns the path of the API call with which a caller can undo the change that has a revision, or
+     *     empty if it can no longer be undone
      */
-    public FleetResources(FleetView fleet, Overview overview, Predicate<String> isCurrent) {
+    public FleetResources(FleetView fleet, Overview overview, BiFunction<String, Caller, Optional<String>> undoPath) {
         this.fleet = fleet;
         this.overview = overview;
-        this.isCurrent = isCurrent;
+        this.undoPath = undoPath;
     }
 
     public List<Resource> all() {
@@ -154,8 +157,9 @@ public final class FleetResources {
                 Readings.text(request, "object"));
         ObjectNode answer = fleet.read(FleetPart.EVENTS, Json.text(query)).deepCopy();
         for (JsonNode event : answer.path(FleetPart.EVENTS.label())) {
-            if (isCurrent.test(event.path("revision").asText())) {
-                ((ObjectNode) event).put("undo", true);
+            if (event.has("revision")) {
+                undoPath.apply(event.path("revision").asText(), request.caller())
+                        .ifPresent(path -> ((ObjectNode) event).put("undo", path));
             }
         }
         return answer;

@@ -1,21 +1,29 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.platform.admin.Change;
+import io.scrimplb.app.platform.config.ChangeSummary;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.process.Difference;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.Document;
+import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Records changes to the shared configuration and their authors in the {@link EventLog}. Thread-safe. */
 public final class ConfigurationChanges implements Consumer<Configuration> {
     private final EventLog events;
-    private final Set<String> known = new HashSet<>();
+
+    /** The document of each current revision. */
+    private final Map<String, DocumentKey> known = new HashMap<>();
+
     private @Nullable Configuration before;
 
     public ConfigurationChanges(EventLog events) {
@@ -28,12 +36,12 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         Difference<Document> changed = now.since(before == null ? Configuration.EMPTY : before);
         for (Document document : changed.added()) {
             Revision current = document.current();
-            if (before != null && !known.contains(current.id())) {
+            if (before != null && !known.containsKey(current.id())) {
                 events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
                         target(current.key()),
-                        text(current),
+                        text(before.content(current.key()), current),
                         current.id()));
             }
             if (before != null) {
@@ -41,7 +49,9 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
             }
         }
         changed.removed().forEach(document -> known.remove(document.current().id()));
-        changed.added().forEach(document -> known.add(document.current().id()));
+        changed.added()
+                .forEach(document ->
+                        known.put(document.current().id(), document.current().key()));
         before = now;
     }
 
@@ -59,9 +69,9 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         }
     }
 
-    /** Returns whether a revision is still the latest revision of its document, so that it can be undone. */
-    public synchronized boolean isCurrent(String revision) {
-        return known.contains(revision);
+    /** Returns the path of the API call that undoes a revision, or empty if its document has a later one. */
+    public synchronized Optional<String> undoPath(String revision) {
+        return Optional.ofNullable(known.get(revision)).map(key -> "/api/v1/config/" + key + "/revert");
     }
 
     private static ClusterEvent.Target target(DocumentKey key) {
@@ -73,9 +83,26 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         };
     }
 
-    private static String text(Revision revision) {
-        String did = revision.content().isPresent() ? "changed " : "deleted ";
-        String who = Change.attribution(revision.author());
-        return did + who + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
+    /** A comment takes the place of the summary, because it knows the purpose of the change. */
+    private static String text(Optional<String> before, Revision revision) {
+        boolean isDefinition = revision.key().kind().equals(DocumentSchema.STATIC_BACKENDS);
+        boolean isOverride = revision.key().kind().equals(DocumentSchema.APPLICATIONS);
+        JsonNode after = keysOf(revision.content());
+        String action = "changed";
+        String summary = ChangeSummary.between(keysOf(before), after);
+        if (revision.content().isEmpty() && !isOverride) {
+            action = "removed";
+            summary = "";
+        } else if (before.isEmpty() && isDefinition) {
+            action = "added";
+            summary = ChangeSummary.ofNew(after);
+        }
+        return Change.of(Change.Kind.CONFIGURATION, revision.key().name(), action)
+                .withDetail(revision.comment().isEmpty() ? summary : revision.comment())
+                .message(revision.author());
+    }
+
+    private static JsonNode keysOf(Optional<String> content) {
+        return DocumentContent.read(content.orElse("{}"));
     }
 }

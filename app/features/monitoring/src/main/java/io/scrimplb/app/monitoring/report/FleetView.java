@@ -54,6 +54,7 @@ public final class FleetView implements Feature {
      */
     private static final class CacheEntry {
         private long takenNanos;
+        private long eventCount;
         private WeakReference<ObjectNode> answer = new WeakReference<>(null);
     }
 
@@ -146,7 +147,12 @@ public final class FleetView implements Feature {
         CacheEntry cached = cached(part.label() + ' ' + argument);
         synchronized (cached) {
             ObjectNode answer = cached.answer.get();
-            if (answer == null || local.nanoTime() - cached.takenNanos > CACHE_NANOS) {
+            // Somebody who has made a change expects to see its event.
+            long eventCount = part == FleetPart.EVENTS ? events.added() : 0;
+            if (answer == null
+                    || local.nanoTime() - cached.takenNanos > CACHE_NANOS
+                    || eventCount != cached.eventCount) {
+                cached.eventCount = eventCount;
                 answer = query(new FleetRequest(part, argument));
                 cached.answer = new WeakReference<>(answer);
                 cached.takenNanos = local.nanoTime();

@@ -244,12 +244,12 @@ export const remove = reading(
       });
     return change({
       title: `Remove ${titleOf(application)}?`,
-      text: 'The application itself keeps running, but visitors no longer reach it, and its definition is deleted.',
-      action: `Remove ${name}`,
+      text: 'The application itself keeps running, but visitors no longer reach it. You can undo this.',
+      action: `Remove ${titleOf(application)}`,
       danger: true,
       step: () => ({
         method: 'DELETE',
-        comment: `Remove ${name}`,
+        done: `${titleOf(application)} was removed`,
         ...(owner ? { path: filePath(name) } : { document }),
       }),
       onDone: () => {

@@ -60,12 +60,14 @@ export function withQuery(path, parameters) {
 }
 
 /**
+ * Like send, but also returns what the headers of the answer say.
+ *
  * @param {string} method
  * @param {string} path
  * @param {object | string} [body]
  * @param {string | null} [revision]
  */
-async function request(method, path, body, revision) {
+export async function request(method, path, body, revision) {
   const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
   const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(revision && { 'If-Match': revision }) };
   let response;
@@ -85,8 +87,15 @@ async function request(method, path, body, revision) {
   if (response.status === 401 && path !== 'session') dispatchEvent(new Event('signed-out'));
   if (!response.ok) throw new ApiError(response.status, text || `status ${response.status}`);
   const isJson = response.headers.get('Content-Type')?.includes('json');
-  return { content: isJson ? JSON.parse(text) : { message: text }, revision: response.headers.get('ETag') };
+  return {
+    content: isJson ? JSON.parse(text) : { message: text },
+    revision: response.headers.get('ETag'),
+    undoPath: response.headers.get('Link')?.match(/<(.+)>; rel="undo"/)?.[1],
+  };
 }
+
+/** @param {string} path as the API gives it in an answer */
+export const relativePath = path => path.slice(API.length);
 
 /**
  * Sends a request and returns the answer. Throws an ApiError unless the status is 2xx.

@@ -1,5 +1,7 @@
-// Dialogs that make a change, which is a list of steps. A change of a document can be undone afterwards.
-import { ApiError, documentPath, readDocument, refresh, send, withQuery } from './api.js';
+// Dialogs that make a change, which is a list of steps. It can be undone afterwards.
+import { ApiError, documentPath, readDocument, refresh, relativePath, request, withQuery } from './api.js';
+import { PROTECTION } from './facts.js';
+import { list, sentence } from './format.js';
 import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState } from './ui.js';
 
 /** @import { Query } from './api.js' */
@@ -14,6 +16,7 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
  * @property {string} [path] that of the document by default
  * @property {object | string} [body]
  * @property {Query} [query]
+ * @property {string} [comment] for the document's history and event, if the changed keys do not tell the purpose
  * @property {string | null} [revision] the step fails if the document has another one by now
  */
 
@@ -24,6 +27,7 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
  * @typedef {object} Question
  * @property {string} title
  * @property {string} [text]
+ * @property {Maybe<string>} [warning]
  * @property {string} action the text of the button
  * @property {boolean} [danger] whether the action destroys something; a dialog without fields then begins on Cancel
  * @property {Values} [initial] the values of the fields, by name
@@ -40,64 +44,102 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
 /**
  * @template Values
  * @typedef {object} OneStep
- * @property {(values: Values) => Step & { comment: string }} step makes the step, with a comment that says what it does
+ * @property {(values: Values) => Step & { done?: string }} step makes the step, with the sentence for its success
  * @property {() => void} [onDone] is called after the change
  */
 
-/** @type {(step: Step, more: Query) => Promise<Api.Change>} */
-const request = ({ method = 'PATCH', document = '', path = documentPath(document), body, query, revision }, more) =>
-  send(method, withQuery(path, { ...query, ...more }), body, revision);
+/** @type {(step: Step, more: Query) => ReturnType<typeof request>} */
+const perform = ({ method = 'PATCH', document = '', path = documentPath(document), body, query, revision }, more) =>
+  request(method, withQuery(path, { ...query, ...more }), body, revision);
 
 /**
  * Throws the error that a step would cause, and changes nothing.
  *
  * @param {Step} step
+ * @returns {Promise<Api.Change>}
  */
-export const validate = step => request(step, { 'dry-run': true });
+export const validate = async step => (await perform(step, { 'dry-run': true })).content;
 
 /**
- * Makes a change. If it has several steps, all are validated first, so that a mistake does not leave it half done.
+ * Validates the steps, so that a mistake does not leave a change half done. A step that removes protection moves to the
+ * end, so that it does not expose what the other steps are about to replace.
  *
  * @param {Step[]} steps
- * @param {string} comment
  */
-export async function save(steps, comment) {
-  /** @type {Api.Change[]} */
-  const answers = [];
-  if (steps.length > 1) for (const step of steps) await validate(step);
-  try {
-    for (const step of steps) answers.push(await request(step, { comment: step.document && comment }));
-  } finally {
-    refresh();
-  }
-  const { notes, message = notes?.join('; ') } = answers[answers.length - 1];
-  const { document } = steps[0];
-  notify(
-    message ? `${comment}: ${message}` : `${comment}: done`,
-    steps.length === 1 && document ? () => undo(document, comment, answers[0].revision) : null,
-  );
+async function inSafeOrder(steps) {
+  /** @type {Step[]} */
+  const exposing = [];
+  for (const step of steps) if ((await validate(step))['lost-protection']?.length) exposing.push(step);
+  return [...steps.filter(step => !exposing.includes(step)), ...exposing];
 }
 
 /**
- * Asks whether to take back a revision of a document. That fails if the document has a newer one.
+ * What an answer adds to the fact that the change was made.
  *
- * @param {string} document
- * @param {string} what
- * @param {string | undefined} revision
+ * @param {Api.Change} answer
  */
-export function undo(document, what, revision) {
-  change({
-    title: 'Undo this change?',
-    text: what,
-    action: 'Undo',
-    step: () => ({
-      document,
-      method: 'POST',
-      path: `${documentPath(document)}/revert`,
-      revision: `"${revision}"`,
-      comment: `Undo: ${what}`,
-    }),
-  });
+function remarksOf({ notes, missing, message }) {
+  if (notes) return notes;
+  return message && (!missing || Object.keys(missing).length > 0) ? [message] : [];
+}
+
+/**
+ * Makes a change, and tells the user.
+ *
+ * @param {Step[]} steps
+ * @param {string} done the sentence that says what has happened
+ */
+export async function save(steps, done) {
+  /** @type {(Step | null)[]} */
+  const reverse = [];
+  const remarks = new Set();
+  try {
+    for (const step of steps.length > 1 ? await inSafeOrder(steps) : steps) {
+      const { content, revision, undoPath } = await perform(step, { comment: step.document && step.comment });
+      const path = undoPath ? relativePath(undoPath) : step.document && `${documentPath(step.document)}/revert`;
+      reverse.unshift(path ? { method: 'POST', path, revision } : null);
+      for (const remark of remarksOf(content)) remarks.add(remark);
+    }
+  } finally {
+    refresh();
+  }
+  const undoSteps = reverse.filter(Boolean);
+  notify(
+    [done, ...remarks].map(sentence).join(' '),
+    undoSteps.length === steps.length ? () => undo(undoSteps, done) : null,
+  );
+}
+
+/** @param {Api.LostProtection[number]} loss */
+function describeLoss({ application, protection }) {
+  return `${application} will lose its ${list(protection.map(kind => PROTECTION[kind].toLowerCase()))}.`;
+}
+
+/**
+ * Asks whether to take back a change, and warns if that removes protection. The load balancer refuses if the file or
+ * document has been edited since.
+ *
+ * @param {Step[]} steps
+ * @param {string} what describes the change
+ */
+export async function undo(steps, what) {
+  try {
+    const previews = await Promise.all(steps.map(validate));
+    const losses = previews.flatMap(preview => preview['lost-protection'] ?? []);
+    ask({
+      title: 'Undo this change?',
+      text: sentence(what),
+      warning: losses.length > 0 && `${losses.map(describeLoss).join(' ')} Strangers may then get in.`,
+      action: losses.length ? 'Undo and remove the protection' : 'Undo',
+      danger: losses.length > 0,
+      act: () => save(steps, 'The change was undone'),
+    });
+  } catch (error) {
+    const isOutdated = error instanceof ApiError && error.status === 412;
+    notify(
+      isOutdated ? 'This is no longer the last change, so it cannot be undone' : /** @type {Error} */ (error).message,
+    );
+  }
 }
 
 /**
@@ -118,7 +160,7 @@ export function change({ step, onDone, ...form }) {
       async act(values) {
         const wanted = { revision, ...step(values) };
         try {
-          await save([wanted], wanted.comment);
+          await save([wanted], wanted.done ?? `${wanted.comment}: done`);
         } catch (error) {
           if (!(error instanceof ApiError) || error.status !== 412) throw error;
           revision = await readRevision();
@@ -134,7 +176,7 @@ export function change({ step, onDone, ...form }) {
  * @template Values
  * @param {Omit<Question<Values>, 'title'> & Action<Values> & { close: () => void }} props
  */
-function AskForm({ text, initial = /** @type {Values} */ ({}), fields, action, danger, act, close }) {
+function AskForm({ text, warning, initial = /** @type {Values} */ ({}), fields, action, danger, act, close }) {
   const [values, field] = useFields(initial);
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
   const [busy, setBusy] = useState(false);
@@ -155,6 +197,7 @@ function AskForm({ text, initial = /** @type {Values} */ ({}), fields, action, d
   return html`
     <form onSubmit=${submit}>
       ${text && html`<p>${text}</p>`}
+      ${warning && html`<p class="caution">${warning}</p>`}
       ${fields?.(field)}
       <${Refusal} error=${failure} />
       <div class="buttons">

@@ -143,7 +143,8 @@ function Form({ start, onPrepared }) {
       const steps = await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
       const invitation = place === 'new' ? await send('POST', 'invitations', { hosts }) : undefined;
-      if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
+      if (steps.length)
+        await save(steps, isNew && !remote ? `${domainsOf(values)[0] ?? name} was added` : 'The settings were saved');
       if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: domainsOf(values)[0] });
       else location.hash = applicationLink(name);
     } catch (thrown) {

@@ -1,5 +1,5 @@
 // What changed, as a story: an event and what follows from it are one line.
-import { withQuery } from './api.js';
+import { relativePath, withQuery } from './api.js';
 import { undo } from './changes.js';
 import { list, moment, readable } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
@@ -159,9 +159,10 @@ function Lines({ lines, none }) {
       const { named, rest } = sentence(line);
       const text = named + rest;
       const mark = event.severity !== 'info' && html`<${Mark} state=${event.severity} />`;
+      const step = { method: 'POST', path: relativePath(event.undo ?? ''), revision: `"${event.revision}"` };
       const undoButton = html`
         <button type="button" class="link" aria-label="Undo: ${text}"
-          onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`;
+          onClick=${() => undo([step], text)}>Undo…</button>`;
       return html`
         <li key=${`${event.time} ${event.kind} ${event.object}`}>
           <time class="dim" datetime=${event.time}>${moment(event.time)}</time>

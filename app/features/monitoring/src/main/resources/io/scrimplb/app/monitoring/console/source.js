@@ -121,7 +121,7 @@ function Editor({ name, source }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await save([source.step(text)], `Change ${name}`);
+      await save([source.step(text)], 'The settings were saved');
       location.hash = applicationLink(name);
     } catch (failure) {
       setChecked({ text, errors: errorsOf(/** @type {Error} */ (failure)) });

@@ -92,7 +92,7 @@ function UploadForm({ isAutomatic, replaces, close }) {
     setBusy(true);
     try {
       const step = { method: 'POST', path: PATH, body: { ...values, replaces } };
-      await save([step], `${action} ${replaces ?? outcome.certificate.name}`);
+      await save([step], `The certificate of ${outcome.certificate.name} was uploaded`);
       close();
     } catch (failure) {
       setVerdict({ ...verdict, error: /** @type {Error} */ (failure) });
@@ -142,7 +142,7 @@ async function remove(name) {
     text: ['The certificate and its key are deleted.', ...warnings].join(' '),
     action: 'Remove',
     danger: true,
-    step: () => ({ method: 'DELETE', path, comment: `Remove ${name}` }),
+    step: () => ({ method: 'DELETE', path, done: `The certificate of ${name} was removed` }),
   });
 }
 

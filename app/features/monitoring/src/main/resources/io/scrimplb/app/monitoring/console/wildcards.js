@@ -62,7 +62,10 @@ export function addWildcard(isHttpsOn, domain = '') {
     act(values) {
       const name = values.domain.trim().replace(/^(\*?\.)?/, '*.');
       // The wildcard comes first, so that the names below it are never ordered one by one.
-      return save([accountStep(name, values), ...(isHttpsOn ? [] : [acmeStep(values.email)])], `Add ${name}`);
+      return save(
+        [accountStep(name, values), ...(isHttpsOn ? [] : [acmeStep(values.email)])],
+        `The wildcard ${name} was added`,
+      );
     },
   });
 }
@@ -86,7 +89,7 @@ function replaceToken({ name, provider }) {
     fields: accountFields,
     action: 'Save token',
     async act(values) {
-      await save([accountStep(name, values)], `Replace the token of ${name}`);
+      await save([accountStep(name, values)], `The token of ${name} was replaced`);
       // This retries a failed order. It is refused if the certificate is new, which is no error here.
       return send('POST', `certificates/${encodeURIComponent(name)}/renew`).then(
         ({ message }) => message,
@@ -104,7 +107,7 @@ function remove({ name }) {
       Each name below it then gets its own certificate, and appears in the public certificate logs.`,
     action: 'Remove',
     danger: true,
-    step: () => ({ method: 'DELETE', path: pathOf(name), comment: `Remove ${name}` }),
+    step: () => ({ method: 'DELETE', path: pathOf(name), done: `The wildcard ${name} was removed` }),
   });
 }
 

@@ -112,7 +112,12 @@ final class OverviewTest {
                 .collect(Collectors.toMap(pair -> pair[0], pair -> List.of(pair[1])));
         String path = "/api/v1/" + name;
         return Stream.concat(
-                        new FleetResources(asked.view, overview, "now"::equals).all().stream(),
+                        new FleetResources(
+                                        asked.view,
+                                        overview,
+                                        (revision, caller) ->
+                                                Optional.of("/undo").filter(undo -> revision.equals("now")))
+                                .all().stream(),
                         new HistoryResources(asked.view).all().stream())
                 .filter(resource ->
                         resource.path().equals(path) && (role == Access.OPERATE || resource.access() == role))

@@ -258,6 +258,13 @@ public final class ApplicationDirectory {
         return new ApplicationFile(this, FileReading.empty(path));
     }
 
+    /** Reads the file with the given name, such as {@code blog.yaml}. Its text is empty if it does not exist. */
+    public ApplicationFile file(String fileName) {
+        Path path = directory.resolve(fileName);
+        return new ApplicationFile(
+                this, Files.exists(path, LinkOption.NOFOLLOW_LINKS) ? read(path) : FileReading.empty(path));
+    }
+
     /** Returns the default name for the applications in a file, or empty if the file is not an application file. */
     static Optional<String> defaultName(Path file) {
         Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));

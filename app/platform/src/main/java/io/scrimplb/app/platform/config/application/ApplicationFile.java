@@ -116,6 +116,11 @@ public final class ApplicationFile {
         return new ApplicationFile(directory, directory.read(path(), text, System.currentTimeMillis()));
     }
 
+    /** Returns the version of this file that is on disk now. */
+    public ApplicationFile reread() {
+        return directory.file(String.valueOf(path().getFileName()));
+    }
+
     /** Returns an empty version of this file. Saving that version deletes the file from disk. */
     public ApplicationFile deleted() {
         return new ApplicationFile(directory, FileReading.empty(path()));

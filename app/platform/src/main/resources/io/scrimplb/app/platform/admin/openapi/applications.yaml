@@ -582,7 +582,7 @@ components:
         severity: {enum: [info, warning, error], description: "`error` means that clients are affected"}
         kind: {type: string, description: "`member-joined`, `-left`, `-suspected`, `-recovered`; `load-balancer-started`; `application-appeared`, `-gone`, `-lost`, `-recovered`; `requests-failing`, `-recovered`; `version-started`, or `version-` and its state; `endpoint-` and its state; `configuration-changed`; `certificate-renewed`, `-failing`; `problem-began`, `-ended`; `master-elected`; `machine-ordered`, `-joined`, `-draining`, `-removed`, `-lost`, `-failed`; `scaling-limited`, `-dry-run`"}
         revision: {type: string, description: The revision created by a configuration change}
-        undo: {type: boolean, description: Whether that is still the current revision of its document}
+        undo: {type: string, description: "While the change can be undone, the path to POST to, with the revision as If-Match"}
         object: {type: string}
         label: {type: string, description: What people call the object}
         application: {type: string, description: The application that is affected}

@@ -317,6 +317,7 @@ components:
                 description: Load balancers that get the change later, and why
                 additionalProperties: {type: string}
               changes: {$ref: "#/components/schemas/Changes"}
+              lost-protection: {$ref: "#/components/schemas/LostProtection"}
               revision: {$ref: "#/components/schemas/RevisionId"}
               number: {type: integer}
               author: {type: string}
@@ -360,6 +361,15 @@ components:
                     origin: {type: string}
   schemas:
     RevisionId: {type: string}
+    LostProtection:
+      type: array
+      description: With dry-run, the applications that would lose protection for some or all of their requests
+      items:
+        type: object
+        required: [application, protection]
+        properties:
+          application: {type: string}
+          protection: {type: array, items: {type: string, enum: [password, login, client-certificate, allow]}}
     Changes:
       type: array
       items:

@@ -109,10 +109,23 @@ paths:
                   state: {type: string, enum: [served, unverified, pending, faulty], description: The state is pending while a certificate is being obtained}
                   findings: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/local-changes/{id}/undo:
+    post:
+      summary: >-
+        Undo the last change that was made to an application through /api/v1/local-applications on this load balancer. Returns 409
+        if its file or documents have been edited since
+      parameters:
+        - {name: id, in: path, required: true, schema: {type: string}, description: "The change's event and its Link header have the whole path", example: 0d4e0c1f6b7a4c55a1b2c3d4e5f60718}
+        - {$ref: "#/components/parameters/DryRun"}
+      responses:
+        "200": {$ref: "#/components/responses/LocalChange"}
+        default: {$ref: "#/components/responses/Error"}
 components:
   responses:
     LocalChange:
       description: The change was saved and applied. With dry-run, it was only validated
+      headers:
+        Link: {description: "On a load balancer, the path of the call that undoes the change, with the relation undo", schema: {type: string}}
       content:
         application/json:
           schema:
@@ -124,3 +137,4 @@ components:
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
               defined-in: {type: string, description: The file that was written}
+              lost-protection: {$ref: "#/components/schemas/LostProtection"}

@@ -1,0 +1,10 @@
+package io.scrimplb.app.platform.store;
+
+import java.util.List;
+
+/**
+ * What an application would lose through an edit, for some or all of its requests.
+ *
+ * @param protection any of {@code password}, {@code login}, {@code client-certificate} and {@code allow}
+ */
+public record LostProtection(String application, List<String> protection) {}
