@@ -1,0 +1,165 @@
+// Where the form saves an application: in a file, in a document that defines it, or in an override.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { serve } from './page.mjs';
+import { save } from './changes.js';
+import { load, plan } from './editor-plan.js';
+
+const OWNER = { owner: true, role: 'operator' };
+const ANNA = 'anna:$2y$hash-of-anna';
+const BOB = { login: 'password', users: [{ name: 'bob', password: 'secret' }] };
+const OPEN = { defined: {}, overriding: {}, 'in-force': {}, replaced: [] };
+
+const COMMON = {
+  'GET session': OWNER,
+  'GET machines': { machines: [{ name: 'vps', role: 'load-balancer', self: true }] },
+  'GET containers': { containers: [] },
+  'POST password-hashes': { hash: '$2y$new' },
+};
+
+/** The answers for an existing application wiki, whose definition has the given access keys. */
+const existing = (defined = {}, override = null) => ({
+  'GET applications/wiki': { name: 'wiki', protocol: 'http', endpoints: [] },
+  'GET config/applications/wiki': override,
+  'GET effective-config/wiki/access': {
+    ...OPEN,
+    defined,
+    overriding: override ?? {},
+    'in-force': { ...defined, ...override },
+  },
+});
+
+const inFile = keys => ({
+  'GET local-applications/wiki': { keys: { port: '3000', domains: 'wiki.test', ...keys }, revision: 'f1' },
+});
+
+/** Returns the steps for a form in which the user has changed some fields, as they would be sent. */
+async function stepsFor(name, answers, changes, session = OWNER) {
+  serve({ ...COMMON, 'GET session': session, ...answers });
+  const start = await load(name, session);
+  const steps = await plan({ ...start.values, ...changes }, start, Boolean(changes.email), new Map());
+  return JSON.parse(JSON.stringify(steps));
+}
+
+const placesOf = steps => steps.map(step => step.document ?? step.path);
+const NEW = { name: 'wiki', domains: 'wiki.test' };
+
+test('a new port or container is one write of a file that already has the password', async () => {
+  for (const target of [{ place: 'local' }, { place: 'container', container: 'wiki' }]) {
+    const steps = await stepsFor(null, {}, { ...NEW, ...BOB, ...target, target: '3000' });
+
+    assert.deepEqual(placesOf(steps), ['local-applications']);
+    assert.equal(steps[0].body.application, 'wiki=3000,wiki.test');
+    assert.deepEqual(steps[0].body.settings.password, ['bob:$2y$new']);
+    assert.equal(steps[0].body.settings.container, target.container);
+  }
+});
+
+test('the address of another server goes into a document that must not exist yet', async () => {
+  const answers = { 'GET address-scope?address=192.0.2.7%3A80': { local: false } };
+  const steps = await stepsFor(null, answers, { ...NEW, ...BOB, place: 'address', target: '192.0.2.7:80' });
+
+  assert.deepEqual(steps, [
+    {
+      document: 'static-backends/wiki',
+      method: 'PUT',
+      revision: '"none"',
+      body: { domains: ['wiki.test'], address: ['192.0.2.7:80'], password: ['bob:$2y$new'] },
+    },
+  ]);
+});
+
+const LOOPBACK = { ...NEW, ...BOB, place: 'address', target: '127.0.0.1:80' };
+const IS_LOCAL = { 'GET address-scope?address=127.0.0.1%3A80': { local: true } };
+
+test('an address that exists only on this machine goes into a file', async () => {
+  const steps = await stepsFor(null, IS_LOCAL, LOOPBACK);
+
+  assert.deepEqual(placesOf(steps), ['local-applications']);
+  assert.deepEqual(steps[0].body.settings.password, ['bob:$2y$new']);
+});
+
+test('somebody who may not write files can share that address only if there is one load balancer', async () => {
+  const operator = { owner: false, role: 'operator' };
+  const two = { 'GET machines': { machines: [{ role: 'load-balancer', self: true }, { role: 'load-balancer' }] } };
+
+  assert.deepEqual(placesOf(await stepsFor(null, IS_LOCAL, LOOPBACK, operator)), ['static-backends/wiki']);
+  await assert.rejects(stepsFor(null, { ...IS_LOCAL, ...two }, LOOPBACK, operator), /different server/);
+});
+
+test('a new application never overwrites one with the same name', async () => {
+  await assert.rejects(stepsFor(null, existing(), { ...NEW, place: 'local', target: '3000' }), /already exists/);
+});
+
+test('HTTPS is turned on before the application appears', async () => {
+  const steps = await stepsFor(null, {}, { ...NEW, place: 'local', target: '3000', email: 'me@example.com' });
+
+  assert.deepEqual(placesOf(steps), ['defaults/acme', 'local-applications']);
+});
+
+test('an edit of a file names only the keys that changed, and the revision that was read', async () => {
+  const answers = { ...existing({ password: ANNA }), ...inFile({ password: ANNA, compress: 'true' }) };
+
+  assert.deepEqual(await stepsFor('wiki', answers, {}), []);
+  const [{ body }] = await stepsFor('wiki', answers, { domains: 'new.test' });
+  assert.deepEqual(body, { application: 'wiki=', settings: { domains: ['new.test'] }, revision: 'f1' });
+  const [removal] = await stepsFor('wiki', answers, { login: 'none' });
+  assert.deepEqual(removal.body.settings, { password: null });
+});
+
+test('an edit of a document keeps the keys that the form does not show', async () => {
+  const content = { address: '192.0.2.7:80', domains: 'wiki.test', compress: true, password: ANNA };
+  const [step] = await stepsFor('wiki', { 'GET config/static-backends/wiki': content }, { domains: 'new.test' });
+
+  assert.equal(step.revision, '"1"');
+  assert.deepEqual(step.body, { address: ['192.0.2.7:80'], domains: ['new.test'], compress: true, password: [ANNA] });
+});
+
+test('the settings of a labelled container go into an override, which says what it replaces', async () => {
+  const [added] = await stepsFor('wiki', existing(), BOB);
+  assert.equal(added.document, 'applications/wiki');
+  assert.deepEqual(added.body, { password: ['bob:$2y$new'] });
+
+  const [replaced] = await stepsFor('wiki', existing({ password: ANNA }), BOB);
+  assert.deepEqual(replaced.body, { password: ['bob:$2y$new'], replace: ['password'] });
+
+  const [removed] = await stepsFor('wiki', existing({ password: ANNA }), { login: 'none' });
+  assert.deepEqual(removed.body, { replace: ['password'] });
+});
+
+const SPLIT = { ...existing({}, { password: ANNA }), ...inFile() };
+const TO_OVERRIDE = 'PUT config/applications/wiki';
+const TO_FILE = 'POST local-applications';
+
+/** Saves a new port together with other changes, and returns the writes in the order in which they were sent. */
+async function writesFor(changes, answers) {
+  const steps = await stepsFor('wiki', SPLIT, { target: '4000', ...changes });
+  const writes = serve({
+    [TO_OVERRIDE]: {},
+    [TO_FILE]: {},
+    [`${TO_OVERRIDE}?dry-run=true`]: {},
+    [`${TO_FILE}?dry-run=true`]: {},
+    ...answers,
+  });
+  await save(steps, 'Saved').catch(error => writes.push(error.message));
+  return writes;
+}
+
+test('new protection is written before the new target', async () => {
+  assert.deepEqual(await writesFor({ allow: '192.0.2.0/24' }), [TO_OVERRIDE, TO_FILE]);
+});
+
+test('protection is removed only after the old target has been replaced', async () => {
+  const loss = { 'lost-protection': [{ application: 'wiki', protection: ['password'] }] };
+
+  assert.deepEqual(await writesFor({ login: 'none' }, { [`${TO_OVERRIDE}?dry-run=true`]: loss }), [
+    TO_FILE,
+    TO_OVERRIDE,
+  ]);
+});
+
+test('nothing is written if any of the writes is invalid', async () => {
+  const refusal = new Response('the port is wrong', { status: 422 });
+
+  assert.deepEqual(await writesFor(BOB, { [`${TO_FILE}?dry-run=true`]: refusal }), ['the port is wrong']);
+});
