@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the unit tests in {@code src/test/javascript} with Node.js, beside the scripts that the console serves. */
 class ConsoleScriptsTest {
-    private static final Path TESTS = Path.of("src/test/javascript");
+    private static final Path TESTS = Path.of("features/monitoring/src/test/javascript");
 
     static List<String> tests() throws IOException {
         return names().stream().filter(name -> name.endsWith(".test.mjs")).toList();
