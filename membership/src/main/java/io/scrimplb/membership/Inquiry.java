@@ -31,7 +31,9 @@ public record Inquiry(long number, Question question, String subject, String def
         /** Ends the guards that a refused definition has created. The subject is the token from {@link #ADDING}. */
         UNDOING,
         /** Asks for an answer as soon as the routes reflect all that the member has announced. It has no subject. */
-        APPLIED
+        APPLIED,
+        /** Reports a change for the event log. It has no subject, its definition describes the change, and it gets no answer. */
+        CHANGED
     }
 
     public Inquiry {

@@ -84,7 +84,7 @@ public final class PlacementAnswers implements MembershipEvents {
      */
     @Override
     public void inquired(Member member, Inquiry inquiry) {
-        if (inquiry.question() == Inquiry.Question.CHECKING) {
+        if (inquiry.question() == Inquiry.Question.CHECKING || inquiry.question() == Inquiry.Question.CHANGED) {
             return;
         }
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {

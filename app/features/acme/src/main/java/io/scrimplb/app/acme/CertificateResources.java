@@ -4,6 +4,7 @@ import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.RenewalReply;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import java.util.Optional;
@@ -27,15 +28,20 @@ public final class CertificateResources {
         if (service.isEmpty()) {
             return Reply.text(404, "this load balancer does not order certificates, because 'acme' is not configured");
         }
-        RenewalReply reply;
+        String name = request.variable("name");
         try {
-            reply = service.get().renew(request.variable("name"));
+            return reply(name, service.get().renew(name));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Reply.text(503, "this load balancer is shutting down; try another load balancer");
         }
+    }
+
+    static Reply reply(String name, RenewalReply reply) {
         return switch (reply.outcome()) {
-            case ACCEPTED -> Reply.message(reply.message());
+            case ACCEPTED ->
+                Reply.message(reply.message())
+                        .withChange(Change.of(Change.Kind.CERTIFICATE, "New certificate for " + name, "requested"));
             case REFUSED -> Reply.text(409, reply.message());
             case UNKNOWN -> Reply.text(404, reply.message());
         };

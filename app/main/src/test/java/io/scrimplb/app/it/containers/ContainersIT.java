@@ -178,6 +178,9 @@ class ContainersIT {
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
         awaitAnswers("a.test", "/", "127.0.0.2");
+        Waiting.until(
+                "the confirmation has an event",
+                () -> balancer.admin().get("/api/v1/events").body().contains("confirmed the use of Traefik's labels"));
 
         engine.destroy("traefik");
         Waiting.until(

@@ -92,7 +92,8 @@ class OrchestratorIT {
         assertThat(answers).isSubsetOf("older", "newer");
         assertThat(HttpClientConnection.get(listen, "shop.test", "/").body()).isEqualTo("older");
         assertThat(new Admin(admin).get("/api/v1/events").body())
-                .contains("master-elected", "machine-ordered", "machine-joined", "machine-draining", "below 30");
+                .contains("master-elected", "machine-ordered", "machine-joined", "machine-draining", "below 30")
+                .contains("forgotten by a command on the load balancer");
         assertThat(orchestrator.stderr()).noneMatch(line -> line.contains(secret) || line.contains("scrimp-token-"));
     }
 }

@@ -37,7 +37,7 @@ import javax.net.ssl.TrustManagerFactory;
 /** A load balancer in this JVM with a secret and an admin-token, and clients for its ports. JSON is written with single quotes. */
 public final class InProcessBalancer implements AutoCloseable {
     public static final String ADMIN_TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
-    private static final String SECRET = ClusterSecret.generate().reveal();
+    public static final String SECRET = ClusterSecret.generate().reveal();
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
     /** A whole response. */
@@ -72,8 +72,18 @@ public final class InProcessBalancer implements AutoCloseable {
 
     /** Makes it join another one at its start. */
     public InProcessBalancer joining(InProcessBalancer other) {
-        top = "provider: manual\nprovider-config: {addresses: '127.0.0.1:%d'}\n"
-                .formatted(other.running.clusterAddress().getPort());
+        return with(other.seedKeys());
+    }
+
+    /** Returns the keys with which another member finds this one. */
+    public String seedKeys() {
+        return "provider: manual\nprovider-config: {addresses: '127.0.0.1:%d'}\n"
+                .formatted(running.clusterAddress().getPort());
+    }
+
+    /** Adds top-level keys to its configuration file. */
+    public InProcessBalancer with(String lines) {
+        top += lines + "\n";
         return this;
     }
 
@@ -107,7 +117,8 @@ public final class InProcessBalancer implements AutoCloseable {
         assertThat(answer.status()).as(answer.body()).isEqualTo(200);
     }
 
-    private Path write(String keys) throws IOException {
+    /** Writes the configuration file without reloading it. */
+    public Path write(String keys) throws IOException {
         return Files.writeString(directory.resolve("lb.yaml"), """
                 %sbind-address: 127.0.0.1
                 port: 0

@@ -292,7 +292,7 @@ public final class ScalarTypes {
     }
 
     /** Formats a duration in configuration syntax, such as {@code 1m30s}. */
-    static String durationText(Duration duration) {
+    public static String durationText(Duration duration) {
         if (duration.isZero()) {
             return "0s";
         }

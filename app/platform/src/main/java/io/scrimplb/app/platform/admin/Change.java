@@ -9,9 +9,9 @@ import java.util.Locale;
  * <p>The event reads as the subject, the action, the author and the detail, for example "blog changed in the console:
  * removed the password".
  *
- * @param subject what was changed, as it begins a sentence
+ * @param subject what was changed, as it begins a sentence; empty for the machine that has answered the request
  * @param isOfApplication whether {@code subject} is the name of an application
- * @param action a past participle, such as {@code removed}
+ * @param action one or two words in lower case, such as {@code removed} or {@code rolled back}
  * @param detail further information, or empty
  * @param revision the ID with which the change can be undone, or empty. Only one event is recorded for each ID
  */
@@ -19,7 +19,13 @@ public record Change(
         Kind kind, String subject, boolean isOfApplication, String action, String detail, String revision) {
     /** A full event log drops events of its most common kind, so frequent changes must not share a kind with rare ones. */
     public enum Kind {
-        CONFIGURATION;
+        CONFIGURATION,
+        CERTIFICATE,
+        /** Tokens, invitations and the cluster secret. */
+        CREDENTIAL,
+        BAN,
+        /** Deploys, roll-outs, drains and announcements. */
+        DEPLOYMENT;
 
         /** Returns the kind of the event, such as {@code configuration-changed}. */
         public String eventKind() {
@@ -42,6 +48,11 @@ public record Change(
         return new Change(kind, name, true, action, "", "");
     }
 
+    /** Creates a change to the machine that has answered the request. */
+    public static Change ofThisMachine(Kind kind, String action) {
+        return of(kind, "", action);
+    }
+
     public Change withDetail(String text) {
         return new Change(kind, subject, isOfApplication, action, text, revision);
     }
@@ -55,6 +66,11 @@ public record Change(
         return action + " " + attribution(author) + (detail.isEmpty() ? "" : ": " + detail);
     }
 
+    /** Returns the author of a command that ran on the given machine. */
+    public static String commandOn(String machine) {
+        return "a command on " + machine;
+    }
+
     /**
      * Words who made a change, such as "in the console" or "by anna".
      *
@@ -62,7 +78,7 @@ public record Change(
      */
     public static String attribution(String author) {
         return switch (author) {
-            case ApiToken.LOCAL -> "by a command on the load balancer";
+            case ApiToken.LOCAL -> "by " + commandOn("the load balancer");
             case ApiToken.CONSOLE -> "in the console";
             default -> "by " + author;
         };

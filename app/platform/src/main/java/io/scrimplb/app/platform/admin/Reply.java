@@ -92,4 +92,9 @@ public record Reply(int status, String contentType, byte[] body, Map<String, Str
         more.add(change);
         return new Reply(status, contentType, body, headers, more);
     }
+
+    /** Like {@link #withChange}, for a request that may have left everything as it was. */
+    public Reply withChangeIf(boolean changed, Change change) {
+        return changed ? withChange(change) : this;
+    }
 }

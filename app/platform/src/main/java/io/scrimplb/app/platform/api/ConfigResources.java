@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -298,6 +299,7 @@ public final class ConfigResources {
         String name = request.variable("name");
         return roster.forget(name)
                 ? Reply.text(200, name + " was removed from the list of load balancers")
+                        .withChange(Change.of(Change.Kind.CONFIGURATION, name, "forgotten"))
                 : Reply.text(
                         404,
                         "only an absent load balancer can be removed, and none has this name; GET " + ALL

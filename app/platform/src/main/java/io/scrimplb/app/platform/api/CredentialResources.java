@@ -4,6 +4,8 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.ApiTokens;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -165,15 +167,15 @@ public final class CredentialResources {
     }
 
     @FunctionalInterface
-    private interface Change {
-        CompletableFuture<Reply> make(AdminRequest request) throws RequestRefusedException, SecretException;
+    private interface Operation {
+        CompletableFuture<Reply> run(AdminRequest request) throws RequestRefusedException, SecretException;
     }
 
-    private Resource post(String path, Change change) {
+    private Resource post(String path, Operation operation) {
         return new Resource("POST", path, Access.OPERATE, request -> {
             try {
 
-                return TimeLimit.await(change.make(request), WAIT);
+                return TimeLimit.await(operation.run(request), WAIT);
 
             } catch (IllegalArgumentException | SecretException e) {
                 return Reply.text(400, String.valueOf(e.getMessage()));
@@ -272,15 +274,16 @@ public final class CredentialResources {
                             .command(arguments);
                     String dockerCommand = DOCKER_RUN + arguments + " --docker";
                     return ReplicatedReply.of(
-                            made.replication(),
-                            new Invited(
-                                    invitation,
-                                    command,
-                                    dockerCommand,
-                                    made.result().id(),
-                                    end,
-                                    hosts,
-                                    warnings));
+                                    made.replication(),
+                                    new Invited(
+                                            invitation,
+                                            command,
+                                            dockerCommand,
+                                            made.result().id(),
+                                            end,
+                                            hosts,
+                                            warnings))
+                            .withChange(created("Invitation", body.name().orElse(""), IssuedCredential.label(role)));
                 });
     }
 
@@ -396,15 +399,26 @@ public final class CredentialResources {
     private CompletableFuture<Reply> register(AdminRequest request) throws RequestRefusedException, SecretException {
         Registration body = request.json(Registration.class);
         String text = body.token();
-        CompletableFuture<Optional<Replication>> listed;
-        if (text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
-            listed = access.register(access.verify(text)
-                    .orElseThrow(() -> new IllegalArgumentException("the token does not belong to this cluster")));
-        } else {
-            listed = access.register(JoinToken.parse(text), body.name());
+        if (!text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
+            return registered(
+                    access.register(JoinToken.parse(text), body.name()),
+                    created("Token", body.name(), IssuedCredential.BACKEND));
         }
+        ApiTokens.Signed signed = access.verify(text)
+                .orElseThrow(() -> new IllegalArgumentException("the token does not belong to this cluster"));
+        return registered(
+                access.register(signed),
+                created("Token", signed.token().name(), signed.token().access().role()));
+    }
+
+    private static Change created(String what, String name, String role) {
+        return Change.of(Change.Kind.CREDENTIAL, (what + " " + name).strip(), "created")
+                .withDetail("role " + role);
+    }
+
+    private static CompletableFuture<Reply> registered(CompletableFuture<Optional<Replication>> listed, Change change) {
         return listed.thenApply(replication -> replication
-                .map(stored -> ReplicatedReply.of(stored, Json.object()))
+                .map(stored -> ReplicatedReply.of(stored, Json.object()).withChange(change))
                 .orElseGet(() -> Reply.message("the token is already listed")));
     }
 
@@ -416,14 +430,21 @@ public final class CredentialResources {
         return access.revoke(name)
                 .thenCompose(this::whenInForce)
                 .thenApply(done -> ReplicatedReply.of(
-                        done.replication(),
-                        new Revoked(done.result().what(), done.result().rotated())));
+                                done.replication(),
+                                new Revoked(done.result().what(), done.result().rotated()))
+                        .withChange(revoked(done.result())));
+    }
+
+    private static Change revoked(AccessControl.Revoked revoked) {
+        return Change.of(Change.Kind.CREDENTIAL, revoked.what(), "revoked")
+                .withDetail(revoked.rotated() ? "the cluster secret was rotated too" : "");
     }
 
     private CompletableFuture<Reply> rotate() {
         return access.rotate()
                 .thenCompose(this::whenInForce)
-                .thenApply(replication -> ReplicatedReply.of(replication, Json.object()));
+                .thenApply(replication -> ReplicatedReply.of(replication, Json.object())
+                        .withChange(Change.of(Change.Kind.CREDENTIAL, "Cluster secret", "rotated")));
     }
 
     private <T> CompletableFuture<T> whenInForce(T result) {

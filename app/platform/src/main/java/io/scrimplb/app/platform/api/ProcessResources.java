@@ -10,8 +10,10 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.io.KebabCase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -80,11 +82,18 @@ public final class ProcessResources {
         log.info("{} set the log level to {} for {} s", request.caller().name(), chosen, time.toSeconds());
         return level.set(chosen, time)
                 ? logLevel()
+                        .withChange(change("set the log level to " + KebabCase.of(chosen) + " for "
+                                + ScalarTypes.durationText(time)))
                 : Reply.text(501, "the log level cannot be changed at run time with this logger");
     }
 
     private Reply resetLogLevel() {
+        boolean wasSet = level.end().isPresent();
         level.reset();
-        return logLevel();
+        return logLevel().withChangeIf(wasSet, change("restored the log level"));
+    }
+
+    private static Change change(String detail) {
+        return Change.ofThisMachine(Change.Kind.CONFIGURATION, "changed").withDetail(detail);
     }
 }

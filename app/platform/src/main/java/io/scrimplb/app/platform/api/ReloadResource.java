@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.api;
 
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.load.Reload;
@@ -44,6 +45,9 @@ public final class ReloadResource {
             lines.add("these parts are not in effect:");
         }
         lines.addAll(result.errors());
-        return Reply.text(result.errors().isEmpty() ? 200 : INVALID, String.join("\n", lines));
+        Change change = Change.ofThisMachine(Change.Kind.CONFIGURATION, "reloaded")
+                .withDetail("changed " + String.join(", ", result.changed()));
+        return Reply.text(result.errors().isEmpty() ? 200 : INVALID, String.join("\n", lines))
+                .withChangeIf(!result.changed().isEmpty(), change);
     }
 }

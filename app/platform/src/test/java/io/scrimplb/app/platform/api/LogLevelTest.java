@@ -4,7 +4,19 @@ import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Caller;
+import io.scrimplb.app.platform.admin.Change;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.membership.Claims;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
@@ -34,6 +46,35 @@ final class LogLevelTest {
         await().until(() -> level.end().isEmpty());
         assertThat(KNOWN.isDebugEnabled()).isEqualTo(before);
         assertThat(FACTORY.getLogger("io.scrimplb.test.later").isTraceEnabled()).isFalse();
+    }
+
+    @Test
+    void theApiReportsAChangeOnlyIfItHasMadeOne() throws IOException {
+        assertThat(changes("DELETE", "")).isEmpty();
+        assertThat(changes("PUT", "{\"level\": \"loud\"}")).isEmpty();
+        assertThat(changes("PUT", "{\"level\": \"warn\"}")).containsExactly("set the log level to warn for 10m");
+        assertThat(changes("DELETE", "")).containsExactly("restored the log level");
+    }
+
+    private List<String> changes(String method, String body) throws IOException {
+        Resource resource = new ProcessResources(level)
+                .resources().stream()
+                        .filter(candidate -> candidate.method().equals(method))
+                        .findFirst()
+                        .orElseThrow();
+        var request = new AdminRequest(
+                method,
+                resource.path(),
+                Map.of(),
+                Map.of(),
+                Optional.empty(),
+                body.getBytes(StandardCharsets.UTF_8),
+                InetAddress.getLoopbackAddress(),
+                new Caller("anna", Access.OPERATE, Claims.UNLIMITED),
+                Map.of());
+        return resource.handler().answer(request).changes().stream()
+                .map(Change::detail)
+                .toList();
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.local.DirectoryServers;
+import io.scrimplb.app.routing.status.BackendChanges;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
@@ -201,6 +202,6 @@ public final class BackendCore {
                 context.metrics()::scrape,
                 StatusJson.of(this::status),
                 context.resources(),
-                (change, author) -> {});
+                (change, author) -> cluster.membership().ifPresent(joined -> BackendChanges.send(joined, change)));
     }
 }

@@ -614,7 +614,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         if (result.applied()) {
             whyNotApplied().ifPresent(errors::add);
         }
-        return new Reload(result.applied(), errors, result.needRestart());
+        return new Reload(result.applied(), errors, result.needRestart(), result.changed());
     }
 
     private Optional<Problem> unusableAddress(LoadedConfig fresh, Set<ListenAddress> open) {

@@ -65,6 +65,7 @@ import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import io.scrimplb.app.routing.rollout.service.SavedRollouts;
 import io.scrimplb.app.routing.rollout.service.VersionMeter;
+import io.scrimplb.app.routing.status.BackendChanges;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.tunnel.TunnelledBackends;
 import io.scrimplb.membership.Membership;
@@ -374,6 +375,7 @@ public final class BalancerCore {
         return Feature.onOpen(to -> {
             var names = new SharedMachineNames(EndpointAddressRules::readInterfaces);
             to.addListener(names);
+            to.addListener(new BackendChanges(this::report));
             to.addProblems(names::problems);
             to.addResources(new ConfigResources(store(), config, roster).resources());
             to.addResources(new ProcessResources(new LogLevel()).resources());
@@ -516,7 +518,7 @@ public final class BalancerCore {
                 metrics::scrape,
                 StatusJson.of(status::now),
                 context.resources(),
-                (change, author) -> report(ClusterEvent.of(change, author)));
+                (change, author) -> report(ClusterEvent.of(change, author, identity.name())));
     }
 
     public List<BalancerExtension> extensions() {

@@ -12,6 +12,7 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -114,18 +115,26 @@ public final class AnnouncementResources {
                     length);
             LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
             Entry entry = entry(lease.result());
-            Replication replication = lease.replication();
-            String message = withMissing(entry.message(), replication);
-            Reply stored = ReplicatedReply.of(replication, entry);
-            if (replication.isUnsaved()) {
-                return stored;
-            }
-            return json(
-                    entry.served() ? stored.status() : 202,
-                    Json.read(stored.body(), ObjectNode.class).put("message", message));
+            return announced(entry, lease.replication())
+                    .withChangeIf(lease.changed(), change(entry.name(), "announced", entry.endpoint()));
         } catch (ConfigException e) {
             return Reply.text(422, e.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
         }
+    }
+
+    private Reply announced(Entry entry, Replication replication) throws IOException {
+        Reply stored = ReplicatedReply.of(replication, entry);
+        if (replication.isUnsaved()) {
+            return stored;
+        }
+        String message = withMissing(entry.message(), replication);
+        return json(
+                entry.served() ? stored.status() : 202,
+                Json.read(stored.body(), ObjectNode.class).put("message", message));
+    }
+
+    private static Change change(String application, String action, String address) {
+        return Change.ofApplication(Change.Kind.DEPLOYMENT, application, action).withDetail("at " + address);
     }
 
     /** Appends a note to the message if any load balancer has not stored the change. */
@@ -179,10 +188,11 @@ public final class AnnouncementResources {
         InetAddress address = wanted.isPresent() ? value("address", NetworkTypes.ADDRESS, wanted.get()) : client;
         checkAddress(address, client, claims);
         LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
-        if (!ended.result().isEmpty()) {
+        if (ended.changed()) {
             return ReplicatedReply.text(
-                    ended.replication(),
-                    withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
+                            ended.replication(),
+                            withMissing("removed " + String.join(", ", ended.result()), ended.replication()))
+                    .withChange(change(ApplicationVersion.nameIn(name), "withdrawn", address.getHostAddress()));
         }
         List<String> others =
                 named(name, claims).stream().map(LeaseView::endpoint).toList();

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.api;
 
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.Decision;
@@ -59,7 +60,10 @@ public final class RolloutResources {
                     version.get(),
                     "operator " + request.caller().name(),
                     onlyShown);
-            return reply(TimeLimit.await(decision, WAIT));
+            RolloutService.Decided decided = TimeLimit.await(decision, WAIT);
+            Change change = Change.ofApplication(Change.Kind.DEPLOYMENT, request.variable("name"), done(action))
+                    .withDetail("version " + version.get());
+            return reply(decided).withChangeIf(!onlyShown && !decided.changes().isEmpty(), change);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RolloutAction.Refused refused) {
                 return Reply.text(409, String.valueOf(refused.getMessage()));
@@ -75,6 +79,15 @@ public final class RolloutResources {
                     504,
                     "this load balancer is shutting down; check the application's status on another load balancer");
         }
+    }
+
+    private static String done(RolloutAction action) {
+        return switch (action) {
+            case PROMOTE -> "promoted";
+            case HOLD -> "held";
+            case ROLL_BACK -> "rolled back";
+            case RESUME -> "resumed";
+        };
     }
 
     private static Reply reply(RolloutService.Decided decided) {

@@ -80,8 +80,12 @@ public final class LeaseService implements Feature {
     private boolean opened;
     private Worker.@Nullable Scheduled sharingChecks;
 
-    /** The result of a change, together with its replication status. */
-    public record Stored<T>(T result, Replication replication) {}
+    /**
+     * The result of a change, together with its replication status.
+     *
+     * @param changed false if a lease was only renewed, or if there was none to end
+     */
+    public record Stored<T>(T result, Replication replication, boolean changed) {}
 
     public LeaseService(ControlLoop control, HealthChecks checks, LeaseTable table, Peers peers) {
         this.control = control;
@@ -141,7 +145,8 @@ public final class LeaseService implements Feature {
             boolean known = before != null && before.isRenewedBy(wanted);
             Duration timeout = known && !table.isSaving() ? CHECK_AGAIN : STORE_WAIT;
             CompletableFuture<Replication> stored = table.put(lease, timeout);
-            return tried(lease, known).thenCombine(stored, Stored::new);
+            return tried(lease, known)
+                    .thenCombine(stored, (view, replication) -> new Stored<>(view, replication, !known));
         });
     }
 
@@ -220,7 +225,7 @@ public final class LeaseService implements Feature {
             for (String id : ids) {
                 removed = CompletableFuture.allOf(removed, applied.get(id));
             }
-            return removed.thenCombine(stored, (status, replication) -> new Stored<>(ids, replication));
+            return removed.thenCombine(stored, (status, replication) -> new Stored<>(ids, replication, !ids.isEmpty()));
         });
     }
 

@@ -60,7 +60,11 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
                     : new Target(problem.object(), problem.summary(), "", "");
         }
 
-        public static Target of(Change change) {
+        /** @param machine the name of the machine whose admin API has made the change */
+        public static Target of(Change change, String machine) {
+            if (change.subject().isEmpty()) {
+                return named(machine).withMachine(machine);
+            }
             return change.isOfApplication() ? ofApplication(change.subject()) : named(change.subject());
         }
 
@@ -79,10 +83,18 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
         this(severity, kind, target, message, "");
     }
 
-    /** Creates the event for a change that was made through this load balancer's admin API. */
-    public static ClusterEvent of(Change change, String author) {
+    /**
+     * Creates the event for a change that was made through this load balancer's admin API.
+     *
+     * @param machine the name of this load balancer
+     */
+    public static ClusterEvent of(Change change, String author, String machine) {
         return new ClusterEvent(
-                Severity.INFO, change.kind().eventKind(), Target.of(change), change.message(author), change.revision());
+                Severity.INFO,
+                change.kind().eventKind(),
+                Target.of(change, machine),
+                change.message(author),
+                change.revision());
     }
 
     public static ClusterEvent info(String kind, Target target, String message) {

@@ -63,8 +63,11 @@ public final class Bans implements Feature {
         void ban(@Nullable Predicate<InetAddress> banned, long heapBytes);
     }
 
-    /** @param warnings describes cases in which the change may not have the effect that the operator expects */
-    public record Changed(Replication replication, List<String> warnings) {}
+    /**
+     * @param networks the networks whose ban was added, extended or lifted
+     * @param warnings describes cases in which the change may not have the effect that the operator expects
+     */
+    public record Changed(Replication replication, List<Network> networks, List<String> warnings) {}
 
     /** Thrown when a request is rejected without changing anything. The message gives the reason. */
     public static final class RefusedException extends RuntimeException {
@@ -168,9 +171,7 @@ public final class Bans implements Feature {
             long now = store.nowSeconds();
             long added = networks.stream()
                     .distinct()
-                    .filter(network -> store.find(network, false)
-                            .filter(ban -> ban.holdsAt(now))
-                            .isEmpty())
+                    .filter(network -> !isBanned(network, false, now))
                     .count();
             if (added > 0 && count(false) + added > MAX_BANS) {
                 throw new RefusedException(
@@ -187,11 +188,21 @@ public final class Bans implements Feature {
                     who,
                     text(networks),
                     length.map(time -> " for " + time.toSeconds() + " s").orElse(""));
+            long end = length.map(time -> now + time.toSeconds() + 1).orElse(Ban.FOR_EVER);
+            List<Network> changed = networks.stream()
+                    .filter(network -> !isBanned(network, false, end - 1))
+                    .toList();
             return store.write(networks.stream()
                             .map(network -> store.decide(network, false, length, Duration.ZERO))
                             .toList())
-                    .thenApply(stored -> new Changed(stored, warnings));
+                    .thenApply(stored -> new Changed(stored, changed, warnings));
         });
+    }
+
+    private boolean isBanned(Network network, boolean automatically, long atSeconds) {
+        return store.find(network, automatically)
+                .filter(ban -> ban.holdsAt(atSeconds))
+                .isPresent();
     }
 
     private Optional<String> longerBan(Network network, Optional<Duration> length) {
@@ -238,6 +249,9 @@ public final class Bans implements Feature {
         return change(() -> {
             long now = store.nowSeconds();
             BanTable before = store.table();
+            List<Network> changed = networks.stream()
+                    .filter(network -> isBanned(network, false, now) || isBanned(network.ofClient(), true, now))
+                    .toList();
             List<Ban> lifted = new ArrayList<>();
             for (Network network : networks) {
                 lifted.add(store.decide(network, false, Optional.of(Duration.ZERO), UNBAN_MEMORY));
@@ -253,7 +267,7 @@ public final class Bans implements Feature {
                             : covering(network).stream()
                                     .limit(1)
                                     .map(ban -> network + " is still banned as part of " + ban.network())));
-            return written.thenApply(stored -> new Changed(stored, warnings));
+            return written.thenApply(stored -> new Changed(stored, changed, warnings));
         });
     }
 

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.access.abuse.Ban;
 import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.Network;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -66,7 +68,7 @@ public final class BanResources {
     public record Warnings(List<String> warnings) {}
 
     /** A request to ban or unban. Only a ban can have a length. */
-    public record Change(
+    public record Request(
             List<String> addresses, @JsonProperty("for") Optional<String> length) {}
 
     public List<Resource> resources() {
@@ -103,7 +105,7 @@ public final class BanResources {
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {
         try {
-            Change body = request.exactJson(Change.class);
+            Request body = request.exactJson(Request.class);
             List<Network> networks = networks(body.addresses());
             if ((!banning && body.length().isPresent()) || !request.query().isEmpty()) {
                 return Reply.text(
@@ -117,7 +119,11 @@ public final class BanResources {
                             ? bans.ban(networks, body.length().map(BanResources::length), who)
                             : bans.unban(networks, who),
                     timeout);
-            return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
+            Change change = Change.of(
+                            Change.Kind.BAN, Problem.listed(changed.networks(), 1), banning ? "banned" : "unbanned")
+                    .withDetail(body.length().map(length -> "for " + length).orElse(""));
+            return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()))
+                    .withChangeIf(!changed.networks().isEmpty(), change);
         } catch (RequestRefusedException e) {
             return e.reply();
         } catch (IllegalArgumentException e) {

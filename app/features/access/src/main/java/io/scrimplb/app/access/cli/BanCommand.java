@@ -131,7 +131,7 @@ public final class BanCommand {
                 .map(Network::toString)
                 .toList();
         try {
-            return process.post(resource, new BanResources.Change(part, length));
+            return process.post(resource, new BanResources.Request(part, length));
         } catch (CommandFailure failed) {
             throw from == 0
                     ? failed

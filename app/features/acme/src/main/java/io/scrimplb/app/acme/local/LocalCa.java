@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.local;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.certificates.CertificateEntry;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
@@ -244,6 +245,7 @@ public final class LocalCa implements AutoCloseable {
                 changes.add(other.withState(Root.State.RETIRED));
             }
         }
+        Change change = Change.of(Change.Kind.CERTIFICATE, "Local root certificate", replace ? "replaced" : "exported");
         return roots.shared()
                 .put(changes)
                 .thenCompose(sent -> roots.shared().saved())
@@ -251,7 +253,8 @@ public final class LocalCa implements AutoCloseable {
                         ? Reply.text(503, "the root would be lost in a restart, because " + failure.get())
                         : Reply.json(
                                 200,
-                                new Published(Base64.getEncoder().encodeToString(active.der()), active.fingerprint())));
+                                new Published(Base64.getEncoder().encodeToString(active.der()), active.fingerprint())))
+                .thenApply(reply -> reply.withChangeIf(active.state() != Root.State.PUBLISHED, change));
     }
 
     @Override

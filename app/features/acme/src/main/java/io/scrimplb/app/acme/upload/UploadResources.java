@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.upload;
 import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -73,7 +74,9 @@ final class UploadResources {
             return Reply.jsonLine(200, outcome);
         }
         log.info("{} uploads the certificate {}", request.caller().name(), added.name());
-        return await(uploads.change(replaces, Optional.of(added)), outcome);
+        boolean isRepeated = replaced.size() == 1 && replaced.get(0).chain().equals(added.chain());
+        return await(uploads.change(replaces, Optional.of(added)), outcome)
+                .withChangeIf(!isRepeated, change(added, "uploaded"));
     }
 
     private Reply remove(AdminRequest request) throws RequestRefusedException {
@@ -85,7 +88,12 @@ final class UploadResources {
             return Reply.jsonLine(200, outcome);
         }
         log.info("{} removes the uploaded certificate {}", request.caller().name(), removed.name());
-        return await(uploads.change(Optional.of(removed.name()), Optional.empty()), outcome);
+        return await(uploads.change(Optional.of(removed.name()), Optional.empty()), outcome)
+                .withChange(change(removed, "removed"));
+    }
+
+    private static Change change(CertificateSpec certificate, String action) {
+        return Change.of(Change.Kind.CERTIFICATE, "Certificate " + certificate.name(), action);
     }
 
     private UploadWarnings warnings() {

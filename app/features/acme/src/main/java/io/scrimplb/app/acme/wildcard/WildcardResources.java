@@ -5,6 +5,7 @@ import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -13,6 +14,7 @@ import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.KebabCase;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -85,6 +87,10 @@ final class WildcardResources {
                 request.caller().name(),
                 account.token().isEmpty() ? "removes" : "sets up",
                 name);
+        boolean isRepeated = wildcards
+                .find(name)
+                .map(known -> new Account(known.provider(), known.secret()))
+                .equals(Optional.of(account));
         return wildcards
                 .put(name, account.provider(), account.token())
                 .thenApply(saved -> ReplicatedReply.text(saved, saved.message()))
@@ -92,7 +98,16 @@ final class WildcardResources {
                         Reply.text(503, "the change has not been saved yet; try again"),
                         REPLY_SECONDS,
                         TimeUnit.SECONDS)
-                .join();
+                .join()
+                .withChangeIf(!isRepeated, change(name, account));
+    }
+
+    private static Change change(String name, Account account) {
+        String subject = "Wildcard " + name;
+        return account.token().isEmpty()
+                ? Change.of(Change.Kind.CERTIFICATE, subject, "removed")
+                : Change.of(Change.Kind.CERTIFICATE, subject, "set up")
+                        .withDetail("with " + KebabCase.of(account.provider()));
     }
 
     private static String name(AdminRequest request) throws RequestRefusedException {

@@ -8,6 +8,7 @@ import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorDelegate;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorTopics;
 import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.ScrimpConfig;
@@ -126,9 +127,11 @@ public final class OrchestratorFeature implements Feature {
         Orchestrator running = orchestrator;
         return running != null && running.forgetAbsent()
                 ? Reply.text(
-                        202,
-                        "the orchestrator no longer waits for absent load balancers or for machines that were"
-                                + " ordered earlier")
+                                202,
+                                "the orchestrator no longer waits for absent load balancers or for machines that were"
+                                        + " ordered earlier")
+                        .withChange(Change.of(
+                                Change.Kind.CONFIGURATION, "Absent load balancers and ordered machines", "forgotten"))
                 : Reply.text(
                         409, "this load balancer is not the master orchestrator; GET " + PATH + " shows which one is");
     }

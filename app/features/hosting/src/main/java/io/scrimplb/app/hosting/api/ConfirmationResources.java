@@ -4,6 +4,7 @@ import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -17,6 +18,9 @@ import org.slf4j.LoggerFactory;
 /** Lists the routes that Traefik's labels would publish, and lets the operator confirm them. Thread-safe. */
 public final class ConfirmationResources implements Resource.Handler {
     public static final String PATH = "/api/v1/unconfirmed-routes";
+
+    private static final Change CONFIRMED = Change.ofThisMachine(Change.Kind.CONFIGURATION, "changed")
+            .withDetail("confirmed the use of Traefik's labels");
 
     /** @param revision changes with the routes, so that the operator confirms only what was shown */
     public record Unconfirmed(List<String> routes, String revision) {}
@@ -41,7 +45,8 @@ public final class ConfirmationResources implements Resource.Handler {
         List<String> routes = watcher.map(containers -> containers.unconfirmedRoutes(defaults.get()))
                 .orElse(List.of());
         String revision = Integer.toHexString(routes.hashCode());
-        if (request.method().equals("POST")) {
+        boolean confirms = request.method().equals("POST");
+        if (confirms) {
             if (!request.caller().ownsProcess()) {
                 return LocalApplicationResources.FORBIDDEN;
             }
@@ -62,6 +67,6 @@ public final class ConfirmationResources implements Resource.Handler {
                             "{} has confirmed the use of Traefik's labels",
                             request.caller().name());
         }
-        return Reply.jsonLine(200, new Unconfirmed(routes, revision));
+        return Reply.jsonLine(200, new Unconfirmed(routes, revision)).withChangeIf(confirms, CONFIRMED);
     }
 }

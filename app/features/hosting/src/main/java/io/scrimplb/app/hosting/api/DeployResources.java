@@ -14,6 +14,7 @@ import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.Decision;
@@ -22,6 +23,7 @@ import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -97,10 +99,22 @@ public final class DeployResources {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        if (body.path("restart-containers").asBoolean()) {
-            return answer(deploys.restartContainers(request.variable("name"), wanted), DeployResources::ok);
-        }
-        return answer(deploys.begin(request.variable("name"), wanted), DeployResources::ok);
+        String name = request.variable("name");
+        Change change = Change.ofApplication(Change.Kind.DEPLOYMENT, name, "deploy started")
+                .withDetail(describe(wanted));
+        return answer(
+                body.path("restart-containers").asBoolean()
+                        ? deploys.restartContainers(name, wanted)
+                        : deploys.begin(name, wanted),
+                status -> ok(status).withChangeIf(status.state() != DeployStatus.State.FAILED, change));
+    }
+
+    private static String describe(DeployRequest deploy) {
+        List<String> parts = new ArrayList<>();
+        parts.add(deploy.target().map(target -> "to " + target).orElse("a restart"));
+        deploy.version().ifPresent(version -> parts.add("version " + version));
+        deploy.canary().ifPresent(percent -> parts.add("canary " + percent + "%"));
+        return String.join(", ", parts);
     }
 
     /**
@@ -173,10 +187,12 @@ public final class DeployResources {
                 || !Set.of("true", "false").contains(dryRun)) {
             return Reply.text(400, "the only parameters are 'version' and 'dry-run=true'");
         }
+        String name = request.variable("name");
+        Change change = Change.ofApplication(Change.Kind.DEPLOYMENT, name, promote ? "promoted" : "rolled back");
         return answer(
-                deploys.decide(
-                        request.variable("name"), promote, request.parameter("version"), Boolean.parseBoolean(dryRun)),
-                this::decided);
+                deploys.decide(name, promote, request.parameter("version"), request.isDryRun()),
+                status -> decided(status)
+                        .withChangeIf(!request.isDryRun() && status.state() != DeployStatus.State.FAILED, change));
     }
 
     private Reply decided(DeployStatus status) {

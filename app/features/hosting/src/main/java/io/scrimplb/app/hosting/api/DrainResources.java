@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.api;
 
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.routing.condition.DrainControl;
@@ -80,7 +81,13 @@ public final class DrainResources {
                     "this backend has no application with that name; "
                             + (known.isEmpty() ? "it has no applications" : "it has " + String.join(", ", known)));
         }
-        return reply(request.path().equals(DRAIN) ? backend.drain(name) : backend.undrain(name));
+        boolean drains = request.path().equals(DRAIN);
+        Set<String> before = backend.status().applications();
+        DrainStatus after = drains ? backend.drain(name) : backend.undrain(name);
+        String action = drains ? "drained" : "put back";
+        Change change = name.map(application -> Change.ofApplication(Change.Kind.DEPLOYMENT, application, action))
+                .orElseGet(() -> Change.ofThisMachine(Change.Kind.DEPLOYMENT, action));
+        return reply(after).withChangeIf(!after.applications().equals(before), change);
     }
 
     private static Reply reply(DrainStatus status) {

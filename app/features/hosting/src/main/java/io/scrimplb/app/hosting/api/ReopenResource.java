@@ -4,6 +4,7 @@ import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
@@ -51,7 +52,8 @@ public final class ReopenResource implements Resource.Handler {
             if (!request.isDryRun()) {
                 log.info("{} has reopened {}", request.caller().name(), QuotedText.line(route));
             }
-            return Reply.jsonLine(200, new Reopened(effects));
+            return Reply.jsonLine(200, new Reopened(effects))
+                    .withChangeIf(!request.isDryRun(), Change.of(Change.Kind.CONFIGURATION, route, "reopened"));
         } catch (ApplicationChanges.RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));
         }

@@ -36,7 +36,7 @@ public final class ConfigurationWatch {
     // Guarded by the lock.
     private List<String> errors = List.of();
     private List<String> needRestart = List.of();
-    private List<Problem> skipped;
+    private LoadedConfig current;
     private boolean refused;
     private Optional<Problem> objection = Optional.empty();
     private final PolledFile<FileStamp> polled = new PolledFile<>();
@@ -54,7 +54,7 @@ public final class ConfigurationWatch {
         // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
         this.file = started.file().filter(Files::isRegularFile);
         markRead();
-        this.skipped = started.skipped();
+        this.current = this.started;
         publish();
     }
 
@@ -83,9 +83,10 @@ public final class ConfigurationWatch {
             objection = Optional.empty();
             Reload result = Reload.run(
                     started,
+                    current,
                     role,
                     fresh -> objection = check.apply(fresh),
-                    apply.andThen(fresh -> skipped = fresh.skipped()));
+                    apply.andThen(fresh -> current = fresh));
             times.save();
             refused = !result.applied();
             errors = refused && objection.isEmpty() ? result.errors() : List.of();
@@ -140,7 +141,7 @@ public final class ConfigurationWatch {
         } else if (refused) {
             all.add(PlatformProblem.CONFIGURATION_NOT_RELOADED.of());
         }
-        skipped.stream()
+        current.skipped().stream()
                 .limit(MAX_ERRORS)
                 .forEach(error -> all.add(PlatformProblem.CONFIGURATION_PARTLY_IGNORED.of(arg("error", error))));
         if (!needRestart.isEmpty()) {

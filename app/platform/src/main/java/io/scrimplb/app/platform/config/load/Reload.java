@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * @param applied false if the whole file was rejected and nothing changed
  * @param errors one-line error messages. Even a successful reload can have errors, such as an invalid application file
  * @param needRestart the changed keys that take effect only after a restart
+ * @param changed the keys whose values differ from those that were loaded last, without the names nested in them
  */
-public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
+public record Reload(boolean applied, List<String> errors, List<String> needRestart, List<String> changed) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
 
     /** The load balancer's core keys that cannot be changed without a restart. */
@@ -37,22 +38,25 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     public Reload {
         errors = List.copyOf(errors);
         needRestart = List.copyOf(needRestart);
+        changed = List.copyOf(changed);
     }
 
     /** Reloads any valid configuration, and logs the result. */
     public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
-        return run(started, role, fresh -> Optional.empty(), apply);
+        return run(started, started, role, fresh -> Optional.empty(), apply);
     }
 
     /**
      * Reloads the configuration and logs the result.
      *
      * @param started the configuration with which the process started
+     * @param current the configuration that was loaded last
      * @param check returns a reason to refuse a valid configuration, if there is one
      * @param apply applies the new configuration if it is valid
      */
     public static Reload run(
             LoadedConfig started,
+            LoadedConfig current,
             Role role,
             Function<LoadedConfig, Optional<Problem>> check,
             Consumer<LoadedConfig> apply) {
@@ -69,13 +73,13 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.info(
                     "configuration reloaded{}",
                     keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
-            return new Reload(true, lines(fresh.skipped()), keys);
+            return new Reload(true, lines(fresh.skipped()), keys, changedKeys(current, fresh));
         } catch (ConfigException e) {
             e.problems().forEach(problem -> log.error("not reloaded: {}", problem));
-            return new Reload(false, lines(e.problems()), List.of());
+            return new Reload(false, lines(e.problems()), List.of(), List.of());
         } catch (RuntimeException e) {
             log.error("not reloaded, please report this: {}", e.toString());
-            return new Reload(false, List.of("internal error, please report this: " + e), List.of());
+            return new Reload(false, List.of("internal error, please report this: " + e), List.of(), List.of());
         }
     }
 
@@ -84,7 +88,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         List<String> all = new ArrayList<>(errors);
         loaded.readApplicationFiles(files.map(own -> own.path("")))
                 .forEach(reading -> all.addAll(lines(reading.problems())));
-        return new Reload(applied, all, needRestart);
+        return new Reload(applied, all, needRestart, changed);
     }
 
     private static List<String> lines(List<Problem> problems) {
@@ -92,20 +96,36 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     private static List<String> needRestart(LoadedConfig started, LoadedConfig fresh, Role role) {
-        Map<String, String> before = values(started);
-        Map<String, String> after = values(fresh);
         List<String> fixed = new ArrayList<>(FIXED);
         for (ConfigSection section : started.schema().sections()) {
             if (!section.isReloadable()) {
                 fixed.add(section.key().name());
             }
         }
-        return Stream.concat(before.keySet().stream(), after.keySet().stream())
-                .filter(path -> !Objects.equals(before.get(path), after.get(path)))
+        return changedPaths(started, fresh)
                 .flatMap(path -> fixedKey(path, role, fixed, started.schema()).stream())
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    private static List<String> changedKeys(LoadedConfig earlier, LoadedConfig later) {
+        return changedPaths(earlier, later)
+                .map(Reload::topKey)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Stream<String> changedPaths(LoadedConfig earlier, LoadedConfig later) {
+        Map<String, String> before = values(earlier);
+        Map<String, String> after = values(later);
+        return Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .filter(path -> !Objects.equals(before.get(path), after.get(path)));
+    }
+
+    private static String topKey(String path) {
+        return path.split("[.\\[]", 2)[0];
     }
 
     private static Map<String, String> values(LoadedConfig config) {
@@ -124,7 +144,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         if (!ofLoadBalancer || (role == Role.BACKEND && path.equals("timeouts.drain"))) {
             return EffectiveValue.isWithin(path, ScrimpSchema.APPLICATIONS.name())
                     ? Optional.empty()
-                    : Optional.of(ofLoadBalancer ? path : path.split("[.\\[]", 2)[0]);
+                    : Optional.of(ofLoadBalancer ? path : topKey(path));
         }
         return fixed.stream()
                 .filter(key -> role == Role.LOAD_BALANCER && EffectiveValue.isWithin(path, key))

@@ -580,7 +580,7 @@ components:
       properties:
         time: {$ref: "#/components/schemas/Time"}
         severity: {enum: [info, warning, error], description: "`error` means that clients are affected"}
-        kind: {type: string, description: "`member-joined`, `-left`, `-suspected`, `-recovered`; `load-balancer-started`; `application-appeared`, `-gone`, `-lost`, `-recovered`; `requests-failing`, `-recovered`; `version-started`, or `version-` and its state; `endpoint-` and its state; `configuration-changed`; `certificate-renewed`, `-failing`; `problem-began`, `-ended`; `master-elected`; `machine-ordered`, `-joined`, `-draining`, `-removed`, `-lost`, `-failed`; `scaling-limited`, `-dry-run`"}
+        kind: {type: string, description: "`member-joined`, `-left`, `-suspected`, `-recovered`; `load-balancer-started`; `application-appeared`, `-gone`, `-lost`, `-recovered`; `requests-failing`, `-recovered`; `version-started`, or `version-` and its state; `endpoint-` and its state; `configuration-changed`, `certificate-changed`, `credential-changed`, `ban-changed` and `deployment-changed`, whose message names the author; `backend-configuration-changed` and `backend-deployment-changed` for commands on a backend; `certificate-renewed`, `-failing`; `problem-began`, `-ended`; `master-elected`; `machine-ordered`, `-joined`, `-draining`, `-removed`, `-lost`, `-failed`; `scaling-limited`, `-dry-run`"}
         revision: {type: string, description: The revision created by a configuration change}
         undo: {type: string, description: "While the change can be undone, the path to POST to, with the revision as If-Match"}
         object: {type: string}
