@@ -519,6 +519,25 @@ class ConsoleIT {
     }
 
     @Test
+    void aChangeOfAnyKindIsOneSentenceThatExplainsOnlyItsOwnConsequences() {
+        String script = """
+                return import('/console/events.js').then(({ story, sentence }) => story([
+                  ['endpoint-draining', 'shop', 'web-1:81 is draining', 'shop', 'web-1'],
+                  ['endpoint-draining', 'blog', 'web-1:80 is draining', 'blog', 'web-1'],
+                  ['backend-deployment-changed', 'blog', 'drained by a command on web-1', 'blog', 'web-1'],
+                  ['ban-changed', '203.0.113.8', 'banned by ci'],
+                  ['ban-changed', '203.0.113.7', 'banned by ci'],
+                ].map(([kind, label, message, application, machine]) => ({ kind, label, message, application, machine, time: '2026-05-01T12:00:00Z' })))
+                  .map(line => Object.values(sentence(line)).join('')).join('\\n'));""";
+
+        assertThat(browser.run(script).toString().lines())
+                .containsExactly(
+                        "shop: web-1:81 is draining",
+                        "blog drained by a command on web-1",
+                        "203.0.113.7 and 203.0.113.8 banned by ci");
+    }
+
+    @Test
     void aSolvedProblemDoesNotReadLikeANewFailure() {
         String script = """
                 return import('/console/events.js').then(({ sentence }) => Object.values(sentence({

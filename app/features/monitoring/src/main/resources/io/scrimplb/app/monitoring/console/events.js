@@ -34,6 +34,13 @@ const EXPLAINED = new Set([
 ]);
 
 /**
+ * Whether somebody has made this change. Its message then continues its subject, and names the author.
+ *
+ * @param {Api.Event} event
+ */
+const isChange = event => event.kind.endsWith('-changed');
+
+/**
  * The events of some seconds that an event explains.
  *
  * @param {TimedEvent} cause
@@ -43,9 +50,8 @@ function consequences(cause, events) {
   const near = events.filter(one => one !== cause && one.at - cause.at > -BEFORE && one.at - cause.at < TOGETHER);
   if (cause.kind === 'application-lost')
     return near.filter(one => one.object === cause.object && /^(problem-began|requests-failing)$/.test(one.kind));
-  const ofMachine = Boolean(cause.machine);
-  if (cause.kind !== 'configuration-changed' && !(ofMachine && /^member-(joined|left|recovered)$/.test(cause.kind)))
-    return [];
+  const ofMachine = Boolean(cause.machine) && !cause.application;
+  if (!isChange(cause) && !(ofMachine && /^member-(joined|left|recovered)$/.test(cause.kind))) return [];
   const touched = new Set(
     ofMachine ? near.filter(one => one.machine === cause.machine).map(one => one.application) : [cause.application],
   );
@@ -125,7 +131,6 @@ const PREDICATES = {
   'member-joined': '',
   'member-left': '',
   'load-balancer-started': '',
-  'configuration-changed': '',
 };
 
 /**
@@ -143,7 +148,7 @@ export function sentence({ event, labels }) {
     ? `The certificate${names.length > 1 ? 's' : ''} of `
     : '';
   const rest = (names.length > 1 && PREDICATES[event.kind]) || readable(event.message);
-  return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
+  return { named: kind + named, rest: isChange(event) || event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
 }
 
 /** @type {(event: Api.Event) => Line} */
