@@ -53,9 +53,6 @@ final class ChangeEventsTest {
 
     /** The operations that record no change, each with its reason. */
     private static final Map<String, String> WITHOUT_EVENT = Map.of(
-            "POST local-applications", "is not recorded yet",
-            "PUT local-applications/{name}", "is not recorded yet",
-            "DELETE local-applications/{name}", "is not recorded yet",
             "POST password-hashes", "computes a hash and stores nothing",
             "POST tickets", "is a step of logging in",
             "POST session", "logs in",
@@ -77,7 +74,6 @@ final class ChangeEventsTest {
     private final List<String> recordedRequests = new ArrayList<>();
     private InProcessBalancer lb;
     private int port;
-    private int limit = 1_000;
 
     /** The name of this machine, and therefore of every member. */
     private String host;
@@ -123,6 +119,7 @@ final class ChangeEventsTest {
         changeBans();
         changeCertificates();
         changeDocuments();
+        changeApplications();
         reload();
         changeDeployments();
         changeRollouts();
@@ -175,6 +172,18 @@ final class ChangeEventsTest {
         assertEvent("PATCH config/members/web", "{'state': 'disabled'}", sentence);
         assertEvent("POST config/members/web/revert", "", sentence);
         assertEvent("DELETE config/members/web", "", sentence);
+    }
+
+    private void changeApplications() throws IOException {
+        Pattern sentence = Pattern.compile("notes \\w+ by admin.*");
+        String added = "{'application': 'notes=" + port + ",notes.test'}";
+        assertNoEvent("POST local-applications?dry-run=true", added);
+        assertEvent("POST local-applications", added, sentence);
+        Response edited = assertEvent(
+                "PUT local-applications/notes", "{'text': '{port: " + port + ", domains: memo.test}'}", sentence);
+        String undo = edited.headers("Link").get(0).replaceAll("<" + API + "(.*)>.*", "$1");
+        assertEvent("POST " + undo, "", sentence);
+        assertEvent("DELETE local-applications/notes", "", sentence);
     }
 
     private void reload() throws IOException {
@@ -305,13 +314,16 @@ final class ChangeEventsTest {
     void eachOfTwoLoadBalancersShowsEveryChangeOnceAlsoThatOfABackend() throws Exception {
         InProcessBalancer other = balancer("b").joining(lb).start("");
         Path file = Files.writeString(
-                directory.resolve("web.yaml"), lb.seedKeys() + """
+                directory.resolve("web.yaml"),
+                lb.seedKeys()
+                        + """
                 bind-address: 127.0.0.1
                 port: 0
                 cluster-secret: %s
                 admin-address: 127.0.0.1:0
-                backend-config: {applications: [{name: shop, domains: shop.test, port: %d}]}
-                """.formatted(InProcessBalancer.SECRET, port));
+                backend-config: {application-config-dir: %s, applications: [{name: shop, domains: shop.test, port: %d}]}
+                """.formatted(
+                                InProcessBalancer.SECRET, Files.createDirectory(directory.resolve("web.d")), port));
         var request = new LoadRequest(Optional.of(file), Optional.of(Role.BACKEND), Overrides.NONE);
         Backend backend = Backend.start(
                 new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of()).load(request),
@@ -322,18 +334,21 @@ final class ChangeEventsTest {
         }
 
         ban("203.0.113.1", InProcessBalancer.ADMIN_TOKEN);
-        command(
-                "drain",
-                "shop",
-                "-c",
-                file.toString(),
-                "--admin-address",
-                "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort());
+        String admin = "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort();
+        command("drain", "shop", "-c", file.toString(), "--admin-address", admin);
+        command("add", "notes=" + port + ",notes.test", "-c", file.toString(), "--admin-address", admin);
+        command("remove", "notes", "-c", file.toString(), "--admin-address", admin);
 
         for (InProcessBalancer balancer : List.of(lb, other)) {
             await().untilAsserted(() -> assertThat(sentences(balancer))
-                    .containsExactly("203.0.113.1 banned by admin", "shop drained by a command on " + host));
-            await().until(() -> changes(balancer).get(1).path("load-balancers").size() == 2);
+                    .map(sentence -> sentence.replaceAll(": .*", ""))
+                    .containsExactly(
+                            "203.0.113.1 banned by admin",
+                            "shop drained by a command on " + host,
+                            "notes added by a command on " + host,
+                            "notes removed by a command on " + host));
+            await().until(() -> changes(balancer).get(3).path("load-balancers").size() == 2);
+            assertThat(changes(balancer)).noneMatch(event -> event.has("undo"));
         }
     }
 
@@ -372,9 +387,8 @@ final class ChangeEventsTest {
         return lb.admin(request.replace(" ", " " + API), body);
     }
 
-    private List<JsonNode> changes(InProcessBalancer balancer) throws IOException {
-        // The answer to a repeated query would come from a cache.
-        return balancer.admin("GET " + API + "events?limit=" + limit++, "")
+    private static List<JsonNode> changes(InProcessBalancer balancer) throws IOException {
+        return balancer.admin("GET " + API + "events", "")
                 .json()
                 .path("events")
                 .valueStream()
@@ -382,7 +396,7 @@ final class ChangeEventsTest {
                 .toList();
     }
 
-    private List<String> sentences(InProcessBalancer balancer) throws IOException {
+    private static List<String> sentences(InProcessBalancer balancer) throws IOException {
         return changes(balancer).stream()
                 .map(event -> event.path("label").asText() + " "
                         + event.path("message").asText())
