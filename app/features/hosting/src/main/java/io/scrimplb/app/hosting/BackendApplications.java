@@ -93,7 +93,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void announce(Announcement announcement, Announcement located) {
-        backend.cluster().joined().announce(AnnouncementCodec.encode(located.by(Version.current())));
+        backend.cluster().joined().announce(AnnouncementCodec.encode(located.by(Version.current(), hosted.launcher())));
     }
 
     @Override

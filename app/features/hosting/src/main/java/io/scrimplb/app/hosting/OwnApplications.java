@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.ClusterMembership;
@@ -150,8 +151,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         boolean none = announcement.applications().stream().allMatch(Application::isClosed);
         // This machine opens no tunnels while it has no applications to serve. Announce TunnelMode.OFF in that case, so
         // that the other load balancers do not wait for one.
-        joined.announce(AnnouncementCodec.encode(
-                none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement));
+        Announcement sent = none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement;
+        joined.announce(AnnouncementCodec.encode(sent.by(Version.current(), hosted.launcher())));
         hadAny = hadAny || !announcement.applications().isEmpty();
         // Update this load balancer's own routes too. Skip this during shutdown, because the remaining clients still
         // need the old routes.

@@ -3,6 +3,7 @@ package io.scrimplb.app.model.application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.TunnelMode;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaving whether the backend is about to leave the cluster. Its applications may keep running
  * @param tunnel how load balancers reach the applications
  * @param programVersion the Scrimp LB version reported by the backend; empty if unknown
+ * @param launcher how the member runs; empty if unknown
  * @param drained the names of the drained applications. A {@link BackendCondition} reports them too, but it arrives
  *     separately, and is neither relayed nor saved
  * @param refusals one line for each definition that the receiver found invalid
@@ -27,6 +29,7 @@ public record Announcement(
         boolean leaving,
         TunnelMode tunnel,
         String programVersion,
+        Optional<Launcher> launcher,
         Set<String> drained,
         List<String> refusals) {
     /** The announcement of a backend that has no applications. */
@@ -44,7 +47,7 @@ public record Announcement(
             List<Application> applications,
             boolean leaving,
             TunnelMode tunnel) {
-        this(revision, advertiseAddress, applications, leaving, tunnel, "", Set.of(), List.of());
+        this(revision, advertiseAddress, applications, leaving, tunnel, "", Optional.empty(), Set.of(), List.of());
     }
 
     public Announcement {
@@ -59,24 +62,34 @@ public record Announcement(
      * @param same this announcement's applications, possibly modified or filtered
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
-        return new Announcement(revision, address, same, leaving, mode, programVersion, drained, refusals);
+        return new Announcement(revision, address, same, leaving, mode, programVersion, launcher, drained, refusals);
     }
 
     /** Returns a copy with further applications appended. */
     public Announcement plus(List<Application> more) {
         List<Application> all =
                 Stream.concat(applications.stream(), more.stream()).toList();
-        return new Announcement(revision, advertiseAddress, all, leaving, tunnel, programVersion, drained, refusals);
+        return new Announcement(
+                revision, advertiseAddress, all, leaving, tunnel, programVersion, launcher, drained, refusals);
     }
 
-    /** Returns a copy with the given program version. */
-    public Announcement by(String version) {
-        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, version, drained, refusals);
+    /** Returns a copy that says which version of the program sends it, and how that runs. */
+    public Announcement by(String version, Launcher sender) {
+        return new Announcement(
+                revision,
+                advertiseAddress,
+                applications,
+                leaving,
+                tunnel,
+                version,
+                Optional.of(sender),
+                drained,
+                refusals);
     }
 
     /** Returns a copy in which the named applications are drained. */
     public Announcement withDrained(Set<String> names) {
         return new Announcement(
-                revision, advertiseAddress, applications, leaving, tunnel, programVersion, names, refusals);
+                revision, advertiseAddress, applications, leaving, tunnel, programVersion, launcher, names, refusals);
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.app.model.application.Launcher;
 import io.scrimplb.membership.Claims;
 import java.time.Instant;
 import java.util.List;
@@ -39,11 +40,19 @@ public record MachineEntry(
     /** The response to {@code GET /api/v1/machines}. */
     public record Listing(List<MachineEntry> machines) {}
 
+    /** What a command for a machine has to look like; see {@link Launcher}. */
+    public record Commands(String prefix, Launcher.Kind kind, boolean bridged, boolean seesContainers) {
+        public static Commands of(Launcher launcher) {
+            return new Commands(launcher.command(), launcher.kind(), launcher.bridged(), launcher.seesContainers());
+        }
+    }
+
     /**
      * The current activity of a connected machine.
      *
      * @param applications the names of its first few applications
      * @param path how requests reach the machine: {@code tunnel}, {@code local} or {@code direct}
+     * @param commands how commands are run there, if the machine has said so
      * @param cpu the CPU utilization, from 0 to 1
      * @param memory the memory utilization, from 0 to 1
      */
@@ -53,6 +62,7 @@ public record MachineEntry(
             List<String> applications,
             Optional<String> path,
             Optional<String> version,
+            Optional<Commands> commands,
             Optional<Double> cpu,
             Optional<Double> memory,
             int inFlight) {}

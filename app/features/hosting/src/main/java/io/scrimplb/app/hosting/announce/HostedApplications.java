@@ -5,11 +5,13 @@ import io.scrimplb.app.hosting.containers.ContainerOrigins;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.TraefikConfirmation;
 import io.scrimplb.app.hosting.deploy.Deploys;
+import io.scrimplb.app.model.application.Launcher;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.WatchedHosts;
@@ -50,6 +52,7 @@ public final class HostedApplications {
     private final ApplicationChanges changes;
     private final Deploys deploys;
     private final Optional<ContainerWatcher> containers;
+    private final Launcher launcher;
 
     /**
      * @param admin supplies the bound admin address of this process
@@ -85,6 +88,7 @@ public final class HostedApplications {
                     : new TraefikConfirmation();
             return new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation);
         });
+        this.launcher = Launcher.detect(ContainerBridges.IS_BRIDGED, containers.isPresent());
 
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
@@ -136,6 +140,10 @@ public final class HostedApplications {
 
     public Optional<ContainerWatcher> containers() {
         return containers;
+    }
+
+    public Launcher launcher() {
+        return launcher;
     }
 
     public Deploys deploys() {

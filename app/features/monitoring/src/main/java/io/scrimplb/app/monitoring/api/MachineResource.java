@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.api;
 
 import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Launcher;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.platform.api.MachineEntry;
@@ -69,6 +70,9 @@ public final class MachineResource implements Feature, AnnouncementEvents {
     /** The Scrimp LB version of each backend, keyed by member ID. */
     private final Map<String, String> versions = new ConcurrentHashMap<>();
 
+    /** How each member runs, keyed by member ID. */
+    private final Map<String, Launcher> launchers = new ConcurrentHashMap<>();
+
     public MachineResource(
             AccessControl access, FleetView fleet, MemberConditions conditions, Supplier<SharedConfig> shared) {
         this.access = access;
@@ -88,11 +92,13 @@ public final class MachineResource implements Feature, AnnouncementEvents {
         if (!announcement.programVersion().isEmpty()) {
             versions.put(member.id(), announcement.programVersion());
         }
+        announcement.launcher().ifPresent(launcher -> launchers.put(member.id(), launcher));
     }
 
     @Override
     public void viewChanged(ClusterView view) {
         versions.keySet().removeIf(id -> view.member(id).isEmpty());
+        launchers.keySet().removeIf(id -> view.member(id).isEmpty());
     }
 
     private MachineEntry.Listing machines() {
@@ -165,6 +171,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
                 offered.first,
                 path(member, offered),
                 own.map(HostReport.Entry::version).or(() -> Optional.ofNullable(versions.get(member.id()))),
+                Optional.ofNullable(launchers.get(member.id())).map(MachineEntry.Commands::of),
                 own.flatMap(HostReport.Entry::cpu).or(() -> load.map(host -> TrafficStats.rounded(host.cpu()))),
                 own.flatMap(HostReport.Entry::memory).or(() -> load.map(host -> TrafficStats.rounded(host.memory()))),
                 loadBalancers.stream()

@@ -252,7 +252,7 @@ const MachineTable = ({ machines }) => html`
       ['Connection', one => one.state !== 'away' && lines(one.path && PATHS[one.path], one['ip-address'])],
       ['Applications', applicationsOf],
       ['Load', loadOf],
-      ['Version', one => one.version],
+      ['Version', one => lines(one.version, one.commands && html`Commands: <code>${one.commands.prefix}</code>`)],
       useCanChange() && ['Actions', one => html`<${MachineButtons} machine=${one} />`, 'actions'],
     ]} />`;
 

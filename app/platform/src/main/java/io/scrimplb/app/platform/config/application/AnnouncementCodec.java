@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.Launcher;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -68,7 +69,12 @@ public final class AnnouncementCodec {
 
     /** @param oversized the number of definitions that did not fit */
     private record Header(
-            @Nullable String advertiseAddress, boolean leaving, TunnelMode tunnel, String program, int oversized) {}
+            @Nullable String advertiseAddress,
+            boolean leaving,
+            TunnelMode tunnel,
+            String program,
+            Optional<Launcher> launcher,
+            int oversized) {}
 
     /** A definition, and what the sender knows about its endpoint. */
     private record Line(
@@ -105,6 +111,7 @@ public final class AnnouncementCodec {
                 announcement.leaving(),
                 announcement.tunnel(),
                 announcement.programVersion(),
+                announcement.launcher(),
                 oversized);
         return new MemberDocument(announcement.revision(), Json.text(header) + String.join("", lines));
     }
@@ -171,6 +178,7 @@ public final class AnnouncementCodec {
                     false,
                     TunnelMode.OFF,
                     "",
+                    Optional.empty(),
                     Set.of(),
                     List.of("its announcement is unreadable; install the same version on all machines"));
         }
@@ -191,6 +199,7 @@ public final class AnnouncementCodec {
                 header.leaving(),
                 header.tunnel(),
                 PROGRAM_VERSION.matcher(header.program()).matches() ? header.program() : "",
+                header.launcher(),
                 drained,
                 refusals);
     }

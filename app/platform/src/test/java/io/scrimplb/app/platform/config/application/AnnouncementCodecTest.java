@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Launcher;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
@@ -111,13 +112,21 @@ class AnnouncementCodecTest {
                                 GOOD.closed(1)),
                         true,
                         TunnelMode.AUTO)
-                .by("1.2.3")
+                .by("1.2.3", new Launcher(Launcher.Kind.DOCKER, "edge", true, true))
                 .withDrained(Set.of("good"));
     }
 
     @Test
     void announcementArrivesUnchanged() throws Exception {
         assertThat(sent(everything())).isEqualTo(everything());
+    }
+
+    @Test
+    void aLauncherWhoseNameIsACommandDoesNotArrive() throws Exception {
+        String text = AnnouncementCodec.encode(everything()).text().replace("\"edge\"", "\"edge; reboot\"");
+        assertThat(AnnouncementCodec.decode(new MemberDocument(1, text), Claims.UNLIMITED)
+                        .launcher())
+                .isEmpty();
     }
 
     @Test

@@ -30,6 +30,15 @@ paths:
                         self: {type: boolean}
                         path: {enum: [direct, tunnel, local], description: How this load balancer reaches its applications}
                         version: {type: string, description: Version of Scrimp LB}
+                        commands:
+                          type: object
+                          description: How commands are run on that machine, as it reports
+                          required: [prefix, kind, bridged, sees-containers]
+                          properties:
+                            prefix: {type: string, description: What to type there for `scrimp`}
+                            kind: {enum: [jar, archive, executable, package, docker, podman, compose]}
+                            bridged: {type: boolean, description: Whether it runs in a container with a network of its own}
+                            sees-containers: {type: boolean, description: Whether it has access to Docker or Podman}
                         cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}
                         memory: {type: number, description: "Share of the host's memory in use, 0 to 1"}
                         applications: {type: array, items: {type: string}, description: The first 10}
