@@ -28,6 +28,7 @@ declare namespace Api {
   type ClosedRoute = Schemas['ClosedRoute'];
   type Container = Get<'containers'>['containers'][number];
   type Day = Get<'usage'>['days'][number];
+  type Definition = With<Get<'effective-config/{application}/definition'>, { keys: Keys }>;
   type EffectiveValue = Get<'effective-config'>['values'][number];
   type Endpoint = Always<Schemas['Endpoint'], 'label' | 'in-flight' | 'requests-per-second'>;
   type Event = Always<Schemas['Event'], 'label'>;
@@ -65,7 +66,7 @@ declare namespace Api {
     addresses?: string | string[];
     allow?: string | string[];
     'application-port'?: number | string;
-    'backend-tls'?: { insecure?: boolean | string };
+    'backend-tls'?: { insecure?: boolean | string; ca?: string };
     balance?: string | { policy?: string };
     container?: string;
     domain?: string | string[];
@@ -83,6 +84,7 @@ declare namespace Api {
     protocol?: string;
     redirect?: string;
     replace?: string[];
+    'sleep-after'?: string;
   }
 
   /** The calls whose path has a variable, or whose answer is narrowed above. */
@@ -104,7 +106,9 @@ declare namespace Api {
     ? Narrowed[`${Method} ${Path}`]
     : Path extends `effective-config/${string}/access`
       ? Access
-      : Path extends `effective-config/${string}`
-        ? Get<'effective-config/{application}'>
-        : Described<Method, Path>;
+      : Path extends `effective-config/${string}/definition`
+        ? Definition
+        : Path extends `effective-config/${string}`
+          ? Get<'effective-config/{application}'>
+          : Described<Method, Path>;
 }

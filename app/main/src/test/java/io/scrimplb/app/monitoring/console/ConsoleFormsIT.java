@@ -118,7 +118,7 @@ class ConsoleFormsIT {
         inspect("invite-command");
 
         browser.open("http://" + admin + "/#/add");
-        browser.click("[name=place][value=new]");
+        browser.click("[name=machine] [value='(new)']");
         browser.type("[name=name]", "photos");
         browser.type("[name=domains]", "photos.test");
         browser.type("[name=target]", "3000");

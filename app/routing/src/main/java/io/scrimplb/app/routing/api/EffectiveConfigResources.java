@@ -1,8 +1,10 @@
 package io.scrimplb.app.routing.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
@@ -71,6 +73,14 @@ public final class EffectiveConfigResources {
     /** The definitions of all applications, by name. */
     public record Definitions(List<Definition> applications) {}
 
+    /**
+     * The definition that supplies an application's routes and settings, with password hashes.
+     *
+     * @param keys see {@link ApplicationSchema#portableKeys}
+     * @param member the member or lease that offers it
+     */
+    public record Portable(ObjectNode keys, Origin.Kind kind, String member, String place) {}
+
     /** The settings in effect. */
     public record Settings(List<Setting> values) {}
 
@@ -117,6 +127,7 @@ public final class EffectiveConfigResources {
                 new Resource("GET", PATH, Access.READ, this::loadBalancer),
                 new Resource("GET", PATH + "/{application}", Access.READ, this::application),
                 new Resource("GET", PATH + "/{application}/access", Access.OPERATE, this::access),
+                new Resource("GET", PATH + "/{application}/definition", Access.OPERATE, this::portable),
                 new Resource("GET", DEFINITIONS, Access.READ, this::definitions));
     }
 
@@ -201,6 +212,21 @@ public final class EffectiveConfigResources {
         }
         var defaults = loaded.get().config().loadBalancer().defaults().with(shared.get());
         return Reply.json(200, defaults.everydayAccess(definition.application()));
+    }
+
+    private Reply portable(AdminRequest request) {
+        var definition = known.get().definitions().get(request.variable("application"));
+        if (definition == null) {
+            return Reply.text(404, "there is currently no application with this name");
+        }
+        Application application = definition.application();
+        return Reply.json(
+                200,
+                new Portable(
+                        ApplicationSchema.portableKeys(application),
+                        application.origin().kind(),
+                        definition.source().handle(),
+                        definition.place()));
     }
 
     private static void addMaintenance(String name, SharedConfig decided, List<EffectiveValue> values) {

@@ -76,6 +76,24 @@ record Candidate(
         return protections.stream().map(Guard.Protection::hash).collect(Collectors.toSet());
     }
 
+    /**
+     * Says how a container takes the place of this definition without losing its protection. Empty unless the operator has
+     * entered this definition.
+     */
+    Optional<String> adviceOnReplacing(Candidate container) {
+        return definition.removalAdvice().map(removal -> {
+            if (container.accessHashes().containsAll(accessHashes())) {
+                return removal;
+            }
+            String machine = container.source().machine();
+            String copy = "give it the same protection, including any password hash, and then " + removal;
+            return machine.equals(source().machine()) || container.isProtected()
+                    ? copy
+                    : "edit " + name() + " in the console and choose the machine " + machine
+                            + ", which keeps its protection";
+        });
+    }
+
     /** Returns the networks that its allow lists name, and those that are exempt from an access filter. */
     Stream<AddressRange> admittedNetworks() {
         List<String> networks = new ArrayList<>();

@@ -200,7 +200,7 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         }
         String source = other.definition().place();
         String holder = first.definition().place();
-        Optional<String> removal = first.definition().removalAdvice();
+        Optional<String> removal = first.adviceOnReplacing(other);
         if (other.application().isContainer()
                 && !first.answers()
                 && !first.application().isStopped()

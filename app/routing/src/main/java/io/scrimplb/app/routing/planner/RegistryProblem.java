@@ -178,9 +178,11 @@ public enum RegistryProblem implements ProblemCode {
             "To serve {version}, run '{promote}' on a load balancer.")),
 
     // Guards, and routes that are closed.
-    PROTECTION_DIFFERS(leftOut(
-            "{source} is left out, because {guarded} was served for {holder} with {protection}, but it has {offered}.{advice}",
-            "Give it the same protection. Or stop the protected definition, and then run 'scrimp reopen {url}'.")),
+    PROTECTION_DIFFERS(
+            leftOut(
+                    "{source} is left out, because {guarded} was served for {holder} with {protection}, but it has {offered}.{advice}",
+                    "Give it the same protection. To move the application with its protection, edit {holder} in the console and choose"
+                            + " the new machine. To give up the protection, stop the protected definition, and then run 'scrimp reopen {url}'.")),
     TOO_MANY_GUARDS(
             notRouted(
                     "The definition is refused, because the load balancer already guards {limit} protected routes.",
@@ -277,9 +279,10 @@ public enum RegistryProblem implements ProblemCode {
             "There is another application named {name}.",
             "Choose another name. To add an instance to the existing application instead, use the"
                     + " same domains and paths.")),
-    ADD_ROUTE_TAKEN(notAdded(
-            "The application {holder} already serves {route}.",
-            "Choose another domain or path, or remove that application.")),
+    ADD_ROUTE_TAKEN(
+            notAdded(
+                    "The application {holder} already serves {route}.",
+                    "Choose another domain or path. To move that application with its settings, edit it in the console and choose the new machine.")),
     ADD_SAME_PORT(notAdded(
             "The application and the load balancer cannot both use port {port} on the same machine.",
             "Change one of the two ports.")),

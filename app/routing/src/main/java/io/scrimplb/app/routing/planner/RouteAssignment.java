@@ -199,8 +199,7 @@ final class RouteAssignment {
             return Optional.empty();
         }
         return holder.first()
-                .definition()
-                .removalAdvice()
+                .adviceOnReplacing(candidate)
                 .map(removal -> RegistryProblem.ROUTE_TAKEN_BY_ENTRY.obstacle(
                         arg("holder", holder.name()), arg("removal", removal)));
     }

@@ -125,6 +125,28 @@ class RegistryRoutingTest {
     }
 
     @Test
+    void aContainerThatLacksTheProtectionOfAnEntryOnAnotherMachineIsToldToMoveThatEntry() {
+        cluster.backend("server", Definitions.file("old", "a.example.com/", Definitions.ALLOW, 1));
+        for (String name : List.of("cloud", "old")) {
+            cluster.backend("home", Definitions.container(name, "a.example.com/", Definitions.OPEN, 2));
+            assertThat(cluster.problems())
+                    .singleElement()
+                    .asString()
+                    .contains("edit old in the console and choose")
+                    .doesNotContain("scrimp remove");
+        }
+    }
+
+    @Test
+    void aContainerThatLacksTheProtectionOfAnEntryOnItsMachineIsToldToGetItFirst() {
+        cluster.backend(
+                "server",
+                Definitions.file("old", "a.example.com/", Definitions.ALLOW, 1),
+                Definitions.container("cloud", "a.example.com/", Definitions.OPEN, 2));
+        assertThat(cluster.problems()).singleElement().asString().contains("the same protection");
+    }
+
+    @Test
     void aContainerThatIsLeftOutForADeadEntryOfItsNameIsToldToRemoveThatEntry() {
         Application entry = Definitions.file("cloud", "a.example.com/", Definitions.ALLOW, 1)
                 .withOrigin(new Origin(Origin.Kind.DOCUMENT, "cloud", 1));

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.cli;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -18,6 +19,7 @@ import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.EverydayKey;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,6 +52,7 @@ final class AddOptions {
     private final Map<String, Supplier<List<String>>> everyday = new HashMap<>();
     private final Supplier<List<String>> protectedPaths;
     private final BooleanSupplier compress;
+    private final Supplier<Optional<String>> settings;
     private final Supplier<List<String>> unset;
     private final BooleanSupplier spa;
     private final BooleanSupplier php;
@@ -65,6 +68,7 @@ final class AddOptions {
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
+        settings = CommandSpecs.option(spec, "JSON", "Sets any keys of an application", "--settings");
         unset = repeatable(spec, "--unset", "KEY", "Removes a key, such as password");
     }
 
@@ -144,6 +148,7 @@ final class AddOptions {
             // A redirect would keep answering all requests, and none would reach the new target.
             keys.removeResponse();
         }
+        settings.get().map(AddOptions::parseKeys).ifPresent(given -> given.forEachEntry(keys::set));
         container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
         applyEverydayFlags(keys);
         if (!protectedPaths.get().isEmpty()) {
@@ -153,6 +158,17 @@ final class AddOptions {
             keys.unset(ProtectedPaths.NAME);
         }
         return keys;
+    }
+
+    private static JsonNode parseKeys(String text) {
+        try {
+            if (Json.parse(text) instanceof ObjectNode keys) {
+                return keys;
+            }
+        } catch (JsonProcessingException e) {
+            // Reported below.
+        }
+        throw usage("--settings needs a JSON object, such as '{\"body-bytes\": \"100m\"}'");
     }
 
     /** Somebody who adds an allow list for a path does not mean to take the password from the other paths. */

@@ -143,6 +143,9 @@ export const filePath = name => `local-applications/${encodeURIComponent(name)}`
 /** @param {string} name */
 export const readAccess = name => read(`effective-config/${encodeURIComponent(name)}/access`);
 
+/** @param {string} name */
+export const readDefinition = name => read(`effective-config/${encodeURIComponent(name)}/definition`);
+
 /**
  * The file of an application of this machine; null if it is defined in another way.
  *

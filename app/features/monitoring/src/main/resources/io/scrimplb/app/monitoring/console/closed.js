@@ -31,8 +31,8 @@ export function useClosedRoutes() {
 
 /** @param {Api.ClosedRoute} route */
 const button = route => html`
-  <button type="button" aria-label="${verb(route)} ${route.url}" onClick=${() => reopen(route)}>
-    ${verb(route)}…
+  <button type="button" class="link" aria-label="${verb(route)} ${route.url}" onClick=${() => reopen(route)}>
+    ${route['holds-back'] ? 'Reopen without this protection' : 'Forget'}…
   </button>`;
 
 /** @param {RoutesProps} props */
@@ -55,6 +55,8 @@ export function BlockingRoutes({ routes }) {
     <${Card} id="closed-routes" title="Closed routes">
       <p class="dim">These answer 503, so that nothing becomes public by accident.
         Define the application again with its protection, or reopen the route.</p>
+      <p>If you have removed an application to move it, <a href="#/events">undo that under Events</a>. Then edit it and
+        choose the new machine, which keeps its protection.</p>
       <${RouteTable} routes=${routes} />
     <//>`;
 }

@@ -1,45 +1,153 @@
-// The last step for an application on another machine: the command, and what has happened since.
+// The last step for an application on another machine: the commands, and what has happened since.
 import { applicationPath } from './api.js';
+import { save } from './changes.js';
+import { quoted } from './format.js';
 import { Invitation, Progress } from './machines.js';
 import { applicationOf, Problems } from './overview.js';
-import { applicationLink, Card, Copyable, html, Shared, useContext, useResource } from './ui.js';
+import { addArguments, composeLabels } from './remote-command.js';
+import { listOf, machineKey } from './settings.js';
+import {
+  applicationLink,
+  Card,
+  Copyable,
+  Failure,
+  html,
+  Shared,
+  useContext,
+  useEffect,
+  useResource,
+  useState,
+} from './ui.js';
+
+/** @import { Former } from './editor-move.js' */
+/** @import { Wanted } from './remote-command.js' */
 
 /**
  * An application whose settings are saved, and that its machine has yet to announce.
  *
  * @typedef {object} Prepared
- * @property {string} name
- * @property {string} flag the value of --app, quoted for a shell
- * @property {string} [domain]
+ * @property {Wanted} wanted
+ * @property {string} machine see machineKey
  * @property {Api.Invitation} [invitation] if the machine has not joined yet
+ * @property {Former} [former] if the application moves
  */
 
+/** @type {Partial<Record<NonNullable<Api.Machine['commands']>['kind'], string>>} */
+const DIRECTORIES = { jar: 'the directory of the jar', archive: 'the unpacked archive' };
+
+/**
+ * A command for a machine, in the form that fits how Scrimp LB runs there.
+ *
+ * @param {{ id: string, machine: Api.Machine, text: string }} props
+ */
+function Pasted({ id, machine: { commands }, text }) {
+  const directory = commands && DIRECTORIES[commands.kind];
+  const note = html`
+    <p class="dim">Run it in ${directory}, as the user that runs Scrimp LB. If you start that
+      with <code>-c FILE</code>, add it here too.</p>`;
+  return html`
+    <${Copyable} id=${id} label="the command" text="${commands?.prefix ?? 'scrimp'} ${text}" />
+    ${directory && note}`;
+}
+
+/** @param {{ wanted: Wanted, machine: Api.Machine }} props */
+function Addition({ wanted, machine }) {
+  const text = `add ${addArguments(wanted, machine.commands?.bridged).join(' ')}`;
+  const hostNote = html`
+    <p class="dim">The container of Scrimp LB cannot reach the host's 127.0.0.1, so let the application listen on
+      172.17.0.1. That container needs <code>extra_hosts: ["host.docker.internal:host-gateway"]</code>.</p>`;
+  const labels = html`
+    <p>Or give the container these labels in its Compose file, and re-create it.</p>
+    <${Copyable} id="labels" label="the labels" text=${composeLabels(wanted)} />`;
+  return html`
+    <p>Paste this command on ${machine.name}.</p>
+    <${Pasted} id="command" machine=${machine} text=${text} />
+    ${text.includes('=host.docker.internal:') && hostNote}
+    ${wanted.container && labels}`;
+}
+
+/**
+ * Says how to remove a definition that the console cannot remove.
+ *
+ * @param {{ name: string, former: Former, machines: Api.Machine[] }} props
+ */
+function Removal({ name, former: { kind, member, place }, machines }) {
+  const machine = machines.find(one => one.member === member);
+  if (machine && kind === 'file')
+    return html`
+      <p>Paste this command on ${machine.name}, which otherwise keeps getting some of the requests.</p>
+      <${Pasted} id="removal" machine=${machine} text="remove ${quoted(name)}" />`;
+  const what = kind === 'container' ? 'the old container or its labels' : 'the old definition';
+  return html`<p id="removal">Remove ${what} on ${place}, which otherwise gets some of the requests while it runs.</p>`;
+}
+
+/**
+ * Removes the old definition once the new one serves.
+ *
+ * @param {Former | undefined} former
+ * @param {boolean} hasArrived
+ */
+function useRemoval(former, hasArrived) {
+  const [state, setState] = useState(/** @type {{ isDone?: boolean, error?: Error }} */ ({}));
+  useEffect(() => {
+    if (!hasArrived || !former?.removal || state.isDone) return;
+    save([former.removal], 'The old entry was removed').then(
+      () => setState({ isDone: true }),
+      error => setState({ error }),
+    );
+  }, [hasArrived]);
+  return state;
+}
+
 /** @param {Prepared & { machines: Api.Machine[] }} props the machines are those that were there before */
-export function Command({ name, invitation, flag, domain, machines: before }) {
+export function Command({ wanted, machine: key, invitation, former, machines: before }) {
   const { site } = useContext(Shared);
-  const resource = useResource(applicationPath(name), 2000);
-  const application = resource.data;
-  const joined = useResource('machines', 2000).data?.machines.find(
-    one => one.state !== 'away' && !before.some(known => known.id === one.id),
+  const { name } = wanted;
+  const [domain] = listOf(wanted.keys.domains);
+  const title = domain ?? name;
+  const application = useResource(applicationPath(name), 2000).data;
+  const machines = (useResource('machines', 2000).data?.machines ?? before).filter(one => one.state !== 'away');
+  const machine = machines.find(one =>
+    invitation ? !before.some(known => known.id === one.id) : machineKey(one) === key,
   );
+  const endpoints = application?.endpoints ?? [];
+  const arrived = endpoints.filter(one => machine?.member && one.member === machine.member);
+  const hasArrived = arrived.some(one => one.state === 'fit');
+  const removal = useRemoval(former, hasArrived);
+  const hasMoved = hasArrived && arrived.length === endpoints.length && (removal.isDone || !former?.removal);
   const problems = application
     ? (application.problems ?? [])
     : site.problems.filter(problem => applicationOf(problem) === name);
+
+  // A simple new application needs no second command.
+  const [flag, ...options] = addArguments(wanted);
+  const joinsWithIt = invitation && !former && !options.length;
   const joining =
     invitation &&
     html`
-      <${Invitation} ...${invitation} flags=" --app ${flag}" />
-      <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`;
-  const adding = html`
-    <${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />
-    <p class="dim">With Compose, write <code>docker compose exec backend</code> for <code>sudo</code>.</p>`;
-  const link = html`<a class="button main" href=${applicationLink(name)}>Show ${name}</a>`;
+      <${Invitation} ...${invitation} command=${invitation.command + (wanted.container ? ' --docker' : '')}
+        flags=${joinsWithIt ? ` --app ${flag}` : ''} />
+      <${Progress} waiting="Waiting for the machine…" done=${machine && `${machine.name} has joined`} />`;
+  const adding = machine && !machine.self && !joinsWithIt && !hasArrived;
+  const where = machine?.self ? 'this machine' : (machine?.name ?? 'the new machine');
+  const moving =
+    former &&
+    html`
+      ${!hasArrived && html`<p>Keep this page open. The site stays where it is until it answers on ${where}.</p>`}
+      ${hasArrived && !former.removal && html`<${Removal} name=${name} former=${former} machines=${machines} />`}
+      <${Failure} error=${removal.error} />
+      <${Progress} waiting=${hasArrived ? 'Waiting for the old entry to go…' : `Waiting for ${title} on ${where}…`}
+        done=${hasMoved ? `${title} has moved to ${where}` : ''} />`;
+  const appearing = html`
+    <${Progress} waiting="Waiting for ${title}…" done=${application && `${title} has appeared`} />
+    ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}`;
+  const link = html`<a class="button main" href=${applicationLink(name)}>Show ${title}</a>`;
   return html`
-    <${Card} id="paste" title="On the machine of ${name}">
-      ${joining ?? adding}
-      <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
+    <${Card} id="paste" title="On ${where}">
+      ${(joinsWithIt || !machine) && joining}
+      ${adding && html`<${Addition} wanted=${wanted} machine=${machine} />`}
+      ${moving ?? appearing}
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
-      ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}
-      ${application && html`<div class="buttons">${link}</div>`}
+      ${(former ? hasMoved : application) && html`<div class="buttons">${link}</div>`}
     <//>`;
 }

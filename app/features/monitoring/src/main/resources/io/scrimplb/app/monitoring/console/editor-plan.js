@@ -2,6 +2,7 @@
 import { applicationPath, filePath, find, read, readDocument, readFile, send } from './api.js';
 import { list, words } from './format.js';
 import {
+  ABSENT_MACHINE,
   accessOverride,
   acmeStep,
   BLANK,
@@ -10,6 +11,8 @@ import {
   flagOf,
   isDocument,
   isFile,
+  isRemote,
+  machineKey,
   routeOf,
   settingFields,
   settingsOf,
@@ -49,14 +52,19 @@ export async function load(name, session) {
   }
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, file, access] = await Promise.all([
+  const [application, document, file, access, definition] = await Promise.all([
     read(applicationPath(name)),
     readDocument(`applications/${name}`),
     session.owner ? readFile(name) : null,
     find(`effective-config/${encodeURIComponent(name)}/access`),
+    find(`effective-config/${encodeURIComponent(name)}/definition`),
   ]);
+  const host = machines.find(one => one.member && one.member === definition?.member);
+  const machine = host ? machineKey(host) : ABSENT_MACHINE;
   /** @type {Partial<Values>} */
-  const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol ?? 'http' };
+  const route = file?.keys
+    ? fileFields(file.keys)
+    : { place: 'elsewhere', machine, protocol: application.protocol ?? 'http' };
   // Settings that the shared configuration already has for it are changed there.
   const settingKeys = [...Object.keys(settingsOf(BLANK, {})), 'replace', 'redirect'];
   const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
@@ -108,9 +116,9 @@ export function missing(values, start, wantsHttps) {
       ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' &&
         !values.target.trim() &&
-        needsTarget(start) &&
+        (needsTarget(start) || values.machine !== start.values.machine) &&
         (values.place === 'address' ? 'its address' : 'its port'),
-    takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
+    takesWholePort(values) && start.values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
     speaksHttp(values) &&
       values.login === 'password' &&
@@ -240,7 +248,7 @@ export async function plan(values, start, wantsHttps, hashes) {
     ...settings,
     ...(start.access && accessOverride(settings, before, start.access)),
   };
-  const local = await localAddressStep(values, start, body);
+  const local = !isRemote(values) && (await localAddressStep(values, start, body));
   if (local) return [wantsHttps && acmeStep(values.email), local].filter(Boolean);
   return [
     !inFile &&

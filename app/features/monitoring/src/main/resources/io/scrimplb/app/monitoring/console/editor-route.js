@@ -1,80 +1,152 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
 import { ContainerNote, ContainerPicker } from './containers.js';
+import { beforeMove, isMove } from './editor-move.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
 import { PROTOCOLS, Routes, Target } from './facts.js';
 import { whyNoInvitation } from './machines.js';
-import { domainsOf, isLocal, isPublic, isRemote, protocolOf, speaksHttp, Terms, takesWholePort } from './settings.js';
+import {
+  ABSENT_MACHINE,
+  domainsOf,
+  isLocal,
+  isPublic,
+  isRemote,
+  machineKey,
+  NEW_MACHINE,
+  protocolOf,
+  speaksHttp,
+  Terms,
+  THIS_MACHINE,
+  takesWholePort,
+} from './settings.js';
 import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Place } from './settings.js' */
+/** @import { SharedState } from './ui.js' */
 
 /** Tells a user who is not the owner how to get the places that are not offered. */
 function OtherPlaces() {
   const { site } = useContext(Shared);
   return site.secured
     ? html`
-      <p class="dim">To add a container, a port on this machine or a new machine, log in with the link
+      <p class="dim">To add a container or a port of this machine, or a new machine, log in with the link
         that <code>scrimp console</code> prints.</p>`
     : html`
       <p class="dim">This load balancer has no secret, so nobody can log in. For a port on this machine, enter an
         address such as 127.0.0.1:3000.</p>`;
 }
 
+/**
+ * The machines on which the user may put an application, after the one that it is on.
+ *
+ * @param {SectionProps['start']} start
+ * @param {SharedState} shared
+ * @returns {[key: string, text: string][]}
+ */
+export function machineOptions({ machines, values, document }, shared) {
+  const others = machines.filter(machine => !machine.self && machine.state !== 'away');
+  /** @type {Maybe<[key: string, text: string]>[]} */
+  const options = [
+    values.machine === ABSENT_MACHINE && [ABSENT_MACHINE, 'Where it is now'],
+    (shared.session.owner || !document || values.machine === THIS_MACHINE) && [THIS_MACHINE, 'This machine'],
+    ...others.map(({ name }) => /** @type {[string, string]} */ ([name, name])),
+    !whyNoInvitation(shared) && [NEW_MACHINE, 'A new machine…'],
+  ];
+  return [...new Map(options.filter(Boolean))];
+}
+
 /** @param {SectionProps} props */
-function PlacePicker({ field, start }) {
+function MachinePicker({ values, field, set, start }) {
   const shared = useContext(Shared);
-  const { owner } = shared.session;
-  const hasBackends = start.machines.some(machine => machine.role === 'backend' && machine.state !== 'away');
+  const options = machineOptions(start, shared);
+  /** @param {string} machine */
+  function choose(machine) {
+    if (start.document && machine === start.values.machine) return set(beforeMove(values, start));
+    const isOffered = shared.session.owner || machine !== THIS_MACHINE;
+    const place = !isOffered ? 'address' : values.place === 'elsewhere' ? 'local' : values.place;
+    return set({ machine, place, ...(start.document && { protocol: protocolOf(start.values) }) });
+  }
+  if (options.length < 2 || values.place === 'redirect') return null;
+  return html`<${Select} label="Machine" options=${options} ...${field('machine')} onChange=${choose} />`;
+}
+
+/** @param {SectionProps} props */
+function PlacePicker({ values, field, start }) {
+  const hasMachine = useContext(Shared).session.owner || values.machine !== THIS_MACHINE;
   /** @type {Maybe<[place: Place, text: string]>[]} */
   const places = [
-    owner && ['container', 'Container'],
+    hasMachine && ['container', 'Container'],
+    hasMachine && ['local', 'Port'],
     ['address', 'Address'],
-    owner && ['local', 'This machine'],
-    hasBackends && ['machine', 'Joined machine'],
-    !whyNoInvitation(shared) && ['new', 'New machine'],
-    ['redirect', 'Redirect'],
+    !start.document && ['redirect', 'Redirect'],
   ];
-  return html`
-    <${Switch} ...${field('place')} options=${places.filter(Boolean)} />
-    ${!owner && html`<${OtherPlaces} />`}`;
+  return html`<${Switch} ...${field('place')} options=${places.filter(Boolean)} />`;
 }
 
 /**
- * The command for another machine has no flag for a self-signed certificate.
+ * Asks for the machine, and for the kind of target if the application is new there.
  *
  * @param {SectionProps} props
  */
-const SelfSigned = ({ values, field }) =>
-  isRemote(values)
-    ? html`
-      <p class="dim">If its certificate is self-signed, add <code>backend-tls: {insecure: true}</code> afterwards
-        with <code>scrimp edit</code> on that machine.</p>`
-    : html`
-      <${Check} ...${field('selfSigned')}>
-        Accept a self-signed certificate <span class="dim">(the target's identity is not checked)</span>
-      <//>`;
+function Whereabouts(props) {
+  const { values, start } = props;
+  const { owner } = useContext(Shared).session;
+  return html`
+    <div class="row whereabouts">
+      <${MachinePicker} ...${props} />
+      ${(!start.document || isMove(values, start)) && html`<${PlacePicker} ...${props} />`}
+    </div>
+    ${!start.document && !owner && html`<${OtherPlaces} />`}`;
+}
+
+/** @param {SectionProps} props */
+const SelfSigned = ({ field }) => html`
+  <${Check} ...${field('selfSigned')}>
+    Accept a self-signed certificate <span class="dim">(the target's identity is not checked)</span>
+  <//>`;
+
+/**
+ * Says what follows for a target on another machine.
+ *
+ * @param {SectionProps} props
+ */
+function RemoteNote({ values, start }) {
+  const machine = start.machines.find(one => machineKey(one) === values.machine);
+  if (values.place === 'container' && machine?.commands?.['sees-containers'] === false)
+    return html`
+      <p class="caution" role="status">Docker support is off on ${machine.name}. Start Scrimp LB there
+        with <code>--docker</code>, or publish the container's port and choose Port.</p>`;
+  return isMove(values, start)
+    ? html`<small>It keeps its protection and settings. You get a command to paste on that machine.</small>`
+    : html`<small>After saving, you get a command to paste on that machine.</small>`;
+}
 
 /** @param {SectionProps} props */
 function Destination(props) {
   const { values, field, set, start } = props;
   const { place } = values;
   const isContainer = place === 'container';
-  const containers = useResource(isContainer ? 'containers' : null, 3000);
+  // Only the containers of this machine are known.
+  const isListed = isContainer && !isRemote(values);
+  const containers = useResource(isListed ? 'containers' : null, 3000);
   const protocol = protocolOf(values);
   const isAddress = place === 'address' || (!isContainer && values.target.includes(':'));
   const [label, placeholder] = isAddress ? ['Host and port', '192.168.1.20:8080'] : ['Port', '3000'];
+  const container = isListed
+    ? html`<${ContainerPicker} values=${values} set=${set} listing=${containers.data} />`
+    : html`<${Field} label="Container" placeholder="its name in docker ps" required ...${field('container')} />`;
   return html`
     <div class="row">
-      ${isContainer && html`<${ContainerPicker} values=${values} set=${set} listing=${containers.data} />`}
+      ${isContainer && container}
       <${Field} label=${label} placeholder=${placeholder} required=${needsTarget(start)} ...${field('target')} />
-      <${Select} label="Target speaks" options=${Object.entries(PROTOCOLS)} disabled=${protocol !== values.protocol}
+      <${Select} label="Target speaks" options=${Object.entries(PROTOCOLS)}
+        disabled=${protocol !== values.protocol || isMove(values, start)}
         ...${{ ...field('protocol'), value: protocol }} />
     </div>
-    ${isContainer && html`<${Failure} error=${containers.error} />`}
-    ${isContainer && html`<${ContainerNote} name=${values.container} listing=${containers.data} />`}
-    ${isRemote(values) && html`<small>After saving, you get one command to paste on that machine.</small>`}
-    ${protocol === 'https' && html`<${SelfSigned} ...${props} />`}`;
+    ${isListed && html`<${Failure} error=${containers.error} />`}
+    ${isListed && html`<${ContainerNote} name=${values.container} listing=${containers.data} />`}
+    ${isRemote(values) && html`<${RemoteNote} ...${props} />`}
+    ${protocol === 'https' && start.values.place !== 'elsewhere' && html`<${SelfSigned} ...${props} />`}`;
 }
 
 /** @param {SectionProps} props */
@@ -133,15 +205,15 @@ export function RouteFields(props) {
       ${isNew && html`<${Field} label="Name" placeholder=${values.name || 'automatic'} ...${field('name')} />`}
     </div>
     <fieldset><legend>Leads to</legend>
-      ${isNew && html`<${PlacePicker} ...${props} />`}
+      ${(isNew || !redirect) && html`<${Whereabouts} ...${props} />`}
       ${redirect ? location : html`<${ActiveRedirect} ...${props} /><${Destination} ...${props} />`}
     </fieldset>`;
 }
 
 /** @param {SectionProps} props */
 export function PathAndPort(props) {
-  const { values, field } = props;
-  if (values.place === 'elsewhere' || takesWholePort(values)) return null;
+  const { values, field, start } = props;
+  if (start.values.place === 'elsewhere' || takesWholePort(values)) return null;
   const path = html`
     <${Field} label="Path" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`;
   return html`<div class="row">${speaksHttp(values) && path}<${PublicPort} ...${props} /></div>`;
@@ -152,14 +224,24 @@ export function PathAndPort(props) {
  *
  * @param {SectionProps & { application: Api.Application }} props
  */
-export const FixedRoute = ({ application, ...props }) => html`
+export function FixedRoute({ application, ...props }) {
+  const hasChoice = machineOptions(props.start, useContext(Shared)).length > 1;
+  const isMovable = hasChoice && !application.redirect && (application.machines ?? []).length < 2;
+  const leadsTo = html`
+    <fieldset><legend>Leads to</legend>
+      <${Whereabouts} ...${props} />
+      ${isMove(props.values, props.start) && html`<${Destination} ...${props} />`}
+    </fieldset>`;
+  return html`
   <div>
     <${Routes} application=${application} most=${10} />
     ${application.redirect && !props.start.values.location && html`<${Target} application=${application} />`}
     <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings
       here apply on top of that definition.</p>
   </div>
-  <${ActiveRedirect} ...${props} />`;
+  <${ActiveRedirect} ...${props} />
+  ${isMovable && leadsTo}`;
+}
 
 /** @param {SectionProps} props */
 export function Https({ values, field }) {

@@ -2,20 +2,22 @@
 import { ApiError, send } from './api.js';
 import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';
+import { beforeMove, existingApplication, isMove, prepareMove } from './editor-move.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { atFields } from './editor-refusal.js';
-import { FixedRoute, Https, PathAndPort, RouteFields } from './editor-route.js';
+import { FixedRoute, Https, machineOptions, PathAndPort, RouteFields } from './editor-route.js';
 import { Access, Health, OpenPathNote, ResponseHeaders, TYPING } from './editor-settings.js';
-import { quoted, yaml } from './format.js';
+import { yaml } from './format.js';
 import { useInvitationHost } from './machines.js';
 import {
   domainsOf,
-  flagOf,
   hasChecks,
   isDocument,
   isFile,
   isPublic,
   isRemote,
+  NEW_MACHINE,
+  protocolOf,
   routeOf,
   settingsOf,
   speaksHttp,
@@ -35,13 +37,14 @@ import {
   useEffect,
   useFields,
   useRef,
+  useResource,
   useState,
 } from './ui.js';
 
 /** @import { Prepared } from './editor-command.js' */
 /** @import { Start } from './editor-plan.js' */
 /** @import { Values } from './settings.js' */
-/** @import { Bind, RouteProps } from './ui.js' */
+/** @import { Bind, RouteProps, SharedState } from './ui.js' */
 
 /**
  * What each part of the form gets.
@@ -111,23 +114,70 @@ function EquivalentYaml({ values, start, hashes }) {
     </fieldset>`;
 }
 
-/** @param {{ start: Start, onPrepared: (application: Prepared) => void }} props */
-function Form({ start, onPrepared }) {
-  const { site } = useContext(Shared);
+/**
+ * Leads from a new application to the move of the one that has its name or its domain.
+ *
+ * @param {{ name: string, values: Values }} props
+ */
+function MoveProposal({ name, values }) {
+  const { machine, place, container, target } = values;
+  const query = new URLSearchParams({ machine, place, container, target });
+  return html`
+    <div class="caution" role="status">
+      <p>${domainsOf(values)[0] ?? name} exists already. If you move it, it keeps its protection and settings.</p>
+      <div class="buttons"><a class="button main" href="${applicationLink(name)}/edit?${query}">Move it…</a></div>
+    </div>`;
+}
+
+/**
+ * The fields with the move that the address of the page proposes, if there is one.
+ *
+ * @param {Start} start
+ * @param {Record<string, string | undefined>} query
+ * @param {SharedState} shared
+ * @returns {Values}
+ */
+function withProposedMove(start, { machine, place, container = '', target = '' }, shared) {
+  const isOffered = machineOptions(start, shared).some(([key]) => key === machine);
+  const isTarget = place === 'container' || place === 'local' || place === 'address';
+  if (machine == null || !isOffered || !isTarget || machine === start.values.machine) return start.values;
+  return { ...start.values, machine, place, container, target, protocol: protocolOf(start.values) };
+}
+
+/**
+ * What another machine needs to know about a new application. Its other settings are in the shared configuration.
+ *
+ * @param {Values} values
+ * @returns {Api.Keys}
+ */
+function remoteKeys(values) {
+  const { domains, paths, protocol, 'listen-port': port, 'backend-tls': tls } = routeOf(values);
+  return { domains, paths, protocol, 'listen-port': port, 'backend-tls': tls };
+}
+
+/** @param {{ start: Start, query: RouteProps['route']['query'], onPrepared: (application: Prepared) => void }} props */
+function Form({ start, query, onPrepared }) {
+  const shared = useContext(Shared);
+  const { site, session } = shared;
   const isNew = !start.document;
-  const [typed, field, set] = useFields(start.values);
+  const [typed, field, set] = useFields(withProposedMove(start, query, shared));
   const values = { ...typed, name: typed.name || suggestedName(typed) };
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
   const [busy, setBusy] = useState(false);
   const form = useRef(/** @type {HTMLFormElement | null} */ (null));
   const hashes = useHashes(values, setFailure);
-  const { name, place } = values;
+  const { name, place, machine } = values;
   const remote = isRemote(values);
+  const moves = isMove(values, start);
+  const invites = remote && machine === NEW_MACHINE;
+  const mayMove = isNew && place !== 'redirect' && (remote || start.machines.length > 1);
+  const routes = useResource(mayMove ? 'routes' : null, 15000).data?.routes ?? [];
+  const existing = mayMove && existingApplication({ ...values, name: typed.name }, routes);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && domainsOf(values).some(isPublic);
   const wantsHttps = offersHttps && values.https;
   const { hosts, needed, hostField } = useInvitationHost(domainsOf(values).find(isPublic));
   const lack = missing(values, start, wantsHttps);
-  const ready = !lack && !busy;
+  const ready = !lack && !busy && !(existing && remote);
 
   /** @param {Event} event */
   function submit(event) {
@@ -140,12 +190,15 @@ function Form({ start, onPrepared }) {
   async function store() {
     setBusy(true);
     try {
-      const steps = await plan(values, start, wantsHttps, hashes);
+      const steps = moves ? [] : await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
-      const invitation = place === 'new' ? await send('POST', 'invitations', { hosts }) : undefined;
+      const invitation = invites ? await send('POST', 'invitations', { hosts }) : undefined;
       if (steps.length)
         await save(steps, isNew && !remote ? `${domainsOf(values)[0] ?? name} was added` : 'The settings were saved');
-      if (remote) onPrepared({ name, invitation, flag: quoted(flagOf(values)), domain: domainsOf(values)[0] });
+      const move = moves ? await prepareMove(values, start, hashes, session) : undefined;
+      const container = place === 'container' ? values.container.trim() : '';
+      const wanted = { name, target: values.target.trim(), container, keys: move?.keys ?? remoteKeys(values) };
+      if (remote || move) onPrepared({ wanted, machine, invitation, former: move?.former });
       else location.hash = applicationLink(name);
     } catch (thrown) {
       const error = /** @type {Error} */ (thrown);
@@ -159,15 +212,18 @@ function Form({ start, onPrepared }) {
 
   const section = { values, field, set, start };
   const route =
-    place === 'elsewhere' && start.application
+    start.values.place === 'elsewhere' && start.application
       ? html`<${FixedRoute} application=${start.application} ...${section} />`
-      : html`<${RouteFields} ...${section} />${place === 'new' && needed && hostField}`;
-  const action = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
+      : html`<${RouteFields} ...${section} />`;
+  const saving = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
+  const action = moves ? `Move to ${invites ? 'a new machine' : machine || 'this machine'}` : saving;
   const { path, listenPort, headers, check } = start.values;
   const hasMore = Boolean(path || headers.length || check || (listenPort && !takesWholePort(start.values)));
   return html`
     <form class="card" ref=${form} onSubmit=${submit}>
       ${route}
+      ${existing && html`<${MoveProposal} name=${existing} values=${values} />`}
+      ${invites && needed && hostField}
       <${Access} ...${section} />
       ${offersHttps && html`<${Https} ...${section} />`}
       <details id="more" class="fold" open=${hasMore}>
@@ -176,7 +232,7 @@ function Form({ start, onPrepared }) {
           <${PathAndPort} ...${section} />
           ${speaksHttp(values) && html`<${ResponseHeaders} ...${section} />`}
           ${hasChecks(values) && html`<${Health} ...${section} />`}
-          <${EquivalentYaml} values=${values} start=${start} hashes=${hashes} />
+          <${EquivalentYaml} values=${moves ? beforeMove(values, start) : values} start=${start} hashes=${hashes} />
         </div>
       </details>
       <${OpenPathNote} ...${section} />
@@ -207,7 +263,7 @@ export function EditorPage({ route }) {
     if (!canChange) return html`<p>A viewer cannot change anything. Log in as an operator.</p>`;
     if (!start) return html`<${Pending} of=${{ error }} />`;
     if (prepared) return html`<${Command} ...${prepared} machines=${start.machines} />`;
-    return html`<${Form} start=${start} onPrepared=${setPrepared} />`;
+    return html`<${Form} start=${start} query=${route.query} onPrepared=${setPrepared} />`;
   }
   return html`
     <div class="editor"><${Page} title=${name ? `Edit ${name}` : 'Add an application'}>${content()}<//></div>`;

@@ -4,9 +4,10 @@ import { joined, phrases, words } from './format.js';
 import { html } from './ui.js';
 
 /**
- * Where an application runs. It is elsewhere if a label or another machine defines it.
+ * The kind of an application's target, where local is a port of its machine. It is elsewhere if a label or another
+ * machine defines the application.
  *
- * @typedef {'container' | 'local' | 'new' | 'machine' | 'address' | 'redirect' | 'elsewhere'} Place
+ * @typedef {'container' | 'local' | 'address' | 'redirect' | 'elsewhere'} Place
  */
 
 /** @typedef {{ name: string, password: string, hash?: string }} User */
@@ -17,6 +18,7 @@ import { html } from './ui.js';
 /** The fields of a new application. */
 export const BLANK = {
   place: /** @type {Place} */ ('local'),
+  machine: '', // see machineKey
   name: '',
   domains: '',
   path: '',
@@ -43,14 +45,27 @@ export const BLANK = {
   email: '',
 };
 
-/** @param {{ place: Place }} values */
-export const isFile = ({ place }) => place === 'local' || place === 'container';
+/** Values of the field machine that are not the name of a machine. */
+export const THIS_MACHINE = '';
+export const NEW_MACHINE = '(new)';
+export const ABSENT_MACHINE = '(absent)';
+
+/**
+ * The value of the field machine that stands for a machine.
+ *
+ * @param {Api.Machine} machine
+ */
+export const machineKey = ({ self, name }) => (self ? THIS_MACHINE : name);
 
 /** @param {Values} values */
-export const isRemote = ({ place }) => place === 'new' || place === 'machine';
+export const isRemote = ({ place, machine }) =>
+  machine !== THIS_MACHINE && place !== 'redirect' && place !== 'elsewhere';
 
 /** @param {Values} values */
-export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
+export const isFile = values => !isRemote(values) && (values.place === 'local' || values.place === 'container');
+
+/** @param {Values} values */
+export const isDocument = values => !isRemote(values) && (values.place === 'address' || values.place === 'redirect');
 
 /** @param {Values} values */
 export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);

@@ -305,6 +305,18 @@ public final class ApplicationSchema {
         return json.removeIf(value -> value.isNull() || (value.isArray() && value.isEmpty()));
     }
 
+    /** Returns the keys with which another machine defines the same application, apart from its name and its target. */
+    public static ObjectNode portableKeys(Application application) {
+        ObjectNode json = toJson(application).remove(List.of(NAME.name(), APPLICATION_PORT.name()));
+        if (application.weight() == Application.DEFAULT_WEIGHT) {
+            json.remove(WEIGHT.name());
+        }
+        if (json.get(BACKEND_TLS.name()) instanceof ObjectNode tls) {
+            tls.removeNulls();
+        }
+        return json;
+    }
+
     /**
      * Lists the options that a definition sets and that have no layers of defaults and overrides, such as {@code
      * backend-tls}. Its routes and its target are not included.

@@ -204,6 +204,25 @@ paths:
                   replaced: {type: array, items: {type: string}, description: The keys that the document replaces}
                   complete: {type: boolean, description: "Whether in-force has all of the protection. It lacks a second allow list, for example"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/effective-config/{application}/definition:
+    parameters:
+      - {$ref: "#/components/parameters/Application"}
+    get:
+      summary: The keys with which another machine can define an application, with hashes. Only for operators
+      responses:
+        "200":
+          description: The definition that supplies the routes and settings
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [keys, kind, member, place]
+                properties:
+                  keys: {type: object, description: "Without the name, the target and the document applications/NAME"}
+                  kind: {enum: [document, configuration, file, container, lease]}
+                  member: {type: string, description: The member or lease that offers it}
+                  place: {type: string, description: "Where it is defined, in words"}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/definitions:
     get:
       summary: Where each application is defined
