@@ -5,6 +5,7 @@ browser.py SESSION visit URL
 browser.py SESSION click SELECTOR
 browser.py SESSION press TEXT           clicks the button or link whose text or label begins with TEXT
 browser.py SESSION fill SELECTOR TEXT   types the text, or chooses the file with that path
+browser.py SESSION clear SELECTOR       empties a field
 browser.py SESSION read SELECTOR        prints the value of a field, or the visible text of another element
 browser.py SESSION close
 """
@@ -53,6 +54,10 @@ class Browser:
 
     def fill(self, selector, text):
         self._act(self._find(selector), "value", text=text)
+
+    def clear(self, selector):
+        # Control-A and Backspace, because WebDriver's own command causes no input event.
+        self.fill(selector, "\ue009a\ue000\ue003")
 
     def read(self, selector):
         print(self._run("return arguments[0].value ?? arguments[0].innerText", self._find(selector)))

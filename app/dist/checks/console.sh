@@ -1,6 +1,25 @@
 # shellcheck shell=bash
 # The end of the part 'compose': a new user starts as README.md says, and then works in Chromium. The terminal serves only
-# to log in and to paste the invitation. A visitor on the internet checks the result of each task.
+# to log in and to paste what the console prints. A visitor on the internet checks the result of each task.
+
+# The part 'console' does only what the tasks need from the earlier checks.
+check_console() {
+  local jar=$top/app/target/scrimp-proxy.jar
+  [[ -f $jar ]] || missing "there is no $jar; run: mvn -Pjar-only package"
+  make_compose_machines
+  [[ -z $confined ]] || echo -1 >/run/memory-group/memory.limit_in_bytes
+  prepare_compose_build
+  cp "$jar" "$work/server/root/home/admin/scrimp-lb/"
+  quietly type_on server 'docker compose build --build-arg JAR=scrimp-proxy.jar; docker save scrimp-lb >~/sent'
+  kill "$sampler"
+  quietly on home docker load <"$work/server/root/home/admin/sent"
+  say "the image is ready"
+  follow_compose IPv6
+  check_console_tasks
+  shut_down home
+  shut_down server
+  ip -n internet link delete server
+}
 
 check_console_tasks() {
   local session driver
@@ -21,6 +40,9 @@ check_console_tasks() {
   check_copying_password
   check_taking_offline
   check_adding_machine
+  check_moving_site
+  check_upgrading_machine
+  check_machine_with_compose
   browse close
   kill $driver
 }
@@ -39,6 +61,8 @@ start_user_containers() {
   quietly on server docker run --detach --name cloud --network web nginx
   quietly on server docker run --detach --name stray nginx
   quietly on home docker run --detach --name photos --label scrimp.domains=photos.example.com nginx
+  quietly on home docker run --detach --name nextcloud nginx
+  on home docker exec nextcloud /busybox sh -c 'printf Home >/www/index.html'
 }
 
 browser() { in_network server timeout "$patience" python3 "$checks/browser.py" "$session" "$@"; }
@@ -60,6 +84,24 @@ choose_in_row() {
 make_self_signed() {
   quietly openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj "/CN=$1" -addext "subjectAltName=DNS:$1" \
     -keyout "$work/$1.key" -out "$work/$1.crt"
+}
+
+# despite_stranger DOMAIN COMMAND...: runs the command while somebody without a password asks for the site all the time.
+# Fails if the site has ever let the stranger in.
+despite_stranger() {
+  local stranger answers=$work/stranger
+  rm -f "$answers" "$answers.stop"
+  # The stranger does not care whose certificate it is.
+  until [[ -e $answers.stop ]]; do
+    ask_site "$1" --insecure --output /dev/null --write-out '%{http_code}\n' || true
+  done >"$answers" &
+  stranger=$!
+  await "the first answer to the stranger" test -s "$answers"
+  "${@:2}"
+  touch "$answers.stop"
+  wait $stranger
+  ! grep -q '^2' "$answers" || fail "a stranger got into $1 during: ${*:2}"
+  say "the answers to a stranger: $(sort "$answers" | uniq -c | awk '{ print $1 " times " $2 }' | paste -sd,)"
 }
 
 check_adding_site() {
@@ -140,4 +182,77 @@ check_adding_machine() {
   await "the new machine" shows '#add-machine' 'home has joined'
   await "the container of the new machine" site_answers 'Hello 200' photos.example.com
   say "a machine behind NAT joins through the domain that the console proposes"
+}
+
+check_moving_site() {
+  despite_stranger cloud.example.com move_cloud_to_home
+  say "a site moves to the second machine with the printed command, and keeps its password"
+}
+
+move_cloud_to_home() {
+  choose_in_row cloud.example.com Edit
+  browse click '[name=machine] [value=home]'
+  browse clear '[name=container]'
+  browse fill '[name=container]' nextcloud
+  browse press 'Move to home'
+  await "the command" shows '#command' 'scrimp add'
+  quietly type_on home "$(browser read '#command')"
+  await "the end of the move" shows '#paste' 'has moved to home'
+  quietly on server docker rm --force cloud
+  await "the old password on the new machine" \
+    site_answers 'Home 200' cloud.example.com --user anna:secret --cacert "$work/cloud.example.com.crt"
+}
+
+check_upgrading_machine() {
+  follow_compose 'Keep the second machine' home
+  await "the site after the upgrade" \
+    site_answers 'Home 200' cloud.example.com --user anna:secret --cacert "$work/cloud.example.com.crt"
+  say "the second machine stays joined when its container is replaced as the guide says"
+}
+
+# The backend now runs with Compose, under names that the guide does not use.
+check_machine_with_compose() {
+  quietly on home docker rm --force scrimp
+  install -D -m 644 /dev/stdin "$work/home/root/home/admin/edge/compose.yaml" <<'END'
+services:
+  proxy:
+    image: scrimp-lb
+    command: backend --docker
+    network_mode: host
+    volumes: ["scrimp:/data", "/var/run/docker.sock:/var/run/docker.sock"]
+    user: root
+volumes:
+  scrimp: {external: true}
+END
+  quietly type_on home 'docker compose --project-directory ~/edge up -d'
+  await "the backend of Compose" site_answers 'Hello 200' photos.example.com
+  despite_stranger nas.example.com move_nas_to_home
+  add_site_by_labels
+  say "the printed command also fits a machine with Compose, and so do the printed labels"
+}
+
+move_nas_to_home() {
+  choose_in_row nas.example.com Edit
+  browse click '[name=machine] [value=home]'
+  browse press 'Move to home'
+  await "the command" shows '#command' "docker exec $(on home docker ps --quiet --filter name=edge-proxy) scrimp add"
+  quietly type_on home "$(browser read '#command')"
+  await "the end of the move" shows '#paste' 'has moved to home'
+  quietly site_answers '203.0.113.1 200' nas.example.com --user anna:secret
+}
+
+add_site_by_labels() {
+  browse click 'nav [href="#/"]'
+  browse press 'Add application'
+  browse fill '[name=domains]' notes.example.com
+  browse click '[name=machine] [value=home]'
+  browse click '[name=place][value=container]'
+  browse fill '[name=container]' notes
+  browse fill '[name=target]' 80
+  browse press 'Save and show the command'
+  await "the labels" shows '#labels' notes.example.com
+  { printf 'services:\n  notes:\n    image: nginx\n'; browser read '#labels' | sed 's/^/    /'; } \
+    | install -D -m 644 /dev/stdin "$work/home/root/home/admin/notes/compose.yaml"
+  quietly type_on home 'docker compose --project-directory ~/notes up -d'
+  await "the labelled container" site_answers 'Hello 200' notes.example.com
 }
