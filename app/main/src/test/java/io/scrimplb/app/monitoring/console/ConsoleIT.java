@@ -223,11 +223,11 @@ class ConsoleIT {
         cluster.add("weighted");
         open("weighted");
         browser.awaitText("#settings", "Defined in");
-        assertThat(browser.text("#settings")).doesNotContain("weight of");
+        assertThat(browser.text("#settings")).doesNotContain("Weight of");
 
         cluster.send("PATCH", "config/static-backends/weighted", "{\"weight\":7}");
 
-        Browser.until("the weight is listed", () -> refreshed("#settings").contains("weight of"));
+        Browser.until("the weight is listed", () -> refreshed("#settings").contains("Weight of"));
         assertThat(browser.text("#settings")).containsPattern("weight of \\S+\\s+7");
     }
 
@@ -446,7 +446,7 @@ class ConsoleIT {
 
         // The events keep the undo when the page is loaded anew.
         browser.open(cluster.url() + "?again#/events?filter=applications/shop");
-        browser.press("Undo: shop");
+        browser.press("Undo: shop.test");
         browser.awaitText("dialog", "Undo this change?");
         browser.press("Undo");
         browser.awaitText("#events", "settings of instances removed");
@@ -627,7 +627,7 @@ class ConsoleIT {
         browser.awaitText("#requests", "/broken/%3Cimg%20src=x%3E");
         assertThat(browser.text("#requests tbody")).contains("500").doesNotContain("secret");
         browser.click("#requests tbody button");
-        browser.awaitText("#explanation", "orders.test/ \u2192 orders");
+        browser.awaitText("#explanation", "orders.test/ \u2192 orders.test");
         browser.awaitText("#explanation", "Forwarded: to ");
         browser.picture("explain");
         browser.press("Close");

@@ -7,14 +7,14 @@ import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a single machine with one application file and a certificate, in a real browser. */
 class OneMachineConsoleIT {
-    /** The key {@code timeouts.tunnel-idle} is about WebSockets, and not about the tunnel between machines. */
-    private static final String CLUSTER_TERMS = "(?i)\\b(member|cluster|announc|offer|tunnel(?!-idle))";
+    private static final String CLUSTER_TERMS = "(?i)\\b(member|cluster|announc|offer|tunnel)";
 
     private static final String DIARY = """
             # My diary.
@@ -24,6 +24,20 @@ class OneMachineConsoleIT {
             filters:
               # No frames.
               - headers: {response: {set: {X-Frame-Options: DENY}}}
+            """;
+
+    private static final String DRIVE = """
+            port: %d
+            domains: [drive.test, a.test]
+            listen-port: %d
+            password: "anna:$2b$10$MHwuKJ1bV8E0yRr3Xc0uNeQ0W0G3v6m2rN4o7bqk9T1sYx5dLzA2S"
+            body-bytes: 512m
+            error-pages: {502: "<h1>Back soon</h1>"}
+            hsts: {max-age: 365d}
+            rate-limit: {requests: 100}
+            filters:
+              - when: {paths: /api, headers: {X-Key: sesame}}
+                headers: {request: {set: {X-Token: sesame}}}
             """;
 
     @TempDir
@@ -58,7 +72,7 @@ class OneMachineConsoleIT {
                     .contains("Only from", "X-Frame-Options")
                     .doesNotContain("filters[");
             browser.click("#settings summary");
-            assertShowsWithoutClusterTerms(browser, "#settings", "first-byte");
+            assertShowsWithoutClusterTerms(browser, "#settings", "Until the response begins");
             browser.click("nav a[href='#/machines']");
             assertShowsWithoutClusterTerms(browser, "#machines", "This machine");
 
@@ -119,6 +133,63 @@ class OneMachineConsoleIT {
             browser.awaitText(".hero", "diary.test");
             browser.awaitText("#settings", "Valid until");
             assertThat(browser.text(".hero")).doesNotContain("no valid certificate");
+        }
+    }
+
+    @Test
+    @Tag(Part.BROWSERS)
+    void everyPageCallsASiteByItsFirstDomainEvenAfterItIsGone() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        try (ConsoleCluster machine = startMachine(applications);
+                Browser browser = Browser.start()) {
+            machine.logIn(browser);
+            Browser.until("events are recorded", () -> {
+                browser.open(machine.url() + "#/events");
+                return browser.text("#events").contains("started");
+            });
+            Path file = applications.resolve("cloud.yaml");
+            Files.writeString(file, DRIVE.formatted(machine.application(), httpsPort));
+            browser.awaitText("#events", "drive.test has appeared");
+
+            for (String page : List.of("", "machines", "requests?application=cloud", "apps/cloud/edit")) {
+                browser.open(machine.url() + "#/" + page);
+                browser.awaitText("main", "drive.test");
+                assertThat(browser.text("main").replace("cloud.yaml", "")).doesNotContain("cloud");
+            }
+            assertThat(browser.run("return document.title")).asString().startsWith("drive.test");
+            browser.type("[name=domains]", "www.test, drive.test, a.test");
+            browser.press("Save");
+            browser.awaitText(".hero h1", "www.test");
+            browser.press("Take offline");
+            browser.awaitText("dialog[open]", "Take www.test offline?");
+
+            Files.writeString(applications.resolve("files.yaml"), "{port: 1, domains: b.test, listen-port: 1}");
+            browser.open(machine.url() + "#/problems");
+            browser.awaitText("#problems", "b.test is not served");
+
+            Files.delete(file);
+            browser.open(machine.url() + "#/events?filter=www.test");
+            browser.awaitText("#events", "www.test is gone");
+        }
+    }
+
+    @Test
+    @Tag(Part.BROWSERS)
+    void theSettingsOfASiteAreInPlainWordsAndWithoutSecrets() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        try (ConsoleCluster machine = startMachine(applications);
+                Browser browser = Browser.start()) {
+            Files.writeString(applications.resolve("cloud.yaml"), DRIVE.formatted(machine.application(), httpsPort));
+            machine.logIn(browser);
+            browser.open(machine.url() + "#/apps/cloud");
+            browser.awaitText("#settings", "anna");
+            browser.click("#defaults summary");
+            browser.awaitText("#defaults", "Balancing");
+
+            assertThat(browser.text("#settings"))
+                    .contains("Largest upload", "512 MB", "Back soon", "365 days", "Per: 1 second", "X-Token")
+                    .doesNotContain("***", "sesame", "$2b$", "body-bytes", "max-", "true", "false", "[");
+            assertThat(browser.barriers()).isEmpty();
         }
     }
 

@@ -242,12 +242,13 @@ public final class SchemaReader {
                 problems.add(entry.keyOrigin(), name, "is set twice in different spellings; remove one");
             }
             read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
-            // Mask the value for display. In a map with user-defined keys, such as HTTP headers, any entry could hold a
-            // credential.
             if (secret || type.value() instanceof ScalarType<?>) {
+                boolean readable = type.readable() && !secret && read.isPresent();
                 effective.add(new EffectiveValue(
                         name,
-                        QuotedText.MASK,
+                        readable
+                                ? shown((ScalarType<?>) type.value(), ((Scalar) entry.value()).text())
+                                : QuotedText.MASK,
                         entry.value().origin(),
                         read.toString().hashCode()));
             }

@@ -85,11 +85,22 @@ public sealed interface ValueType<T> {
      * @param label a description of the contents, such as {@code names and values}
      * @param name the type of the keys
      * @param listed whether users may write only the keys, as a list. The value of each key is then an empty list
+     * @param readable whether the values may be shown. Otherwise they are masked, because any entry of a map such as
+     *     HTTP headers could hold a credential
      */
-    record MapType<T>(String label, ScalarType<String> name, ValueType<T> value, boolean listed)
+    record MapType<T>(String label, ScalarType<String> name, ValueType<T> value, boolean listed, boolean readable)
             implements ValueType<Map<String, T>> {
         public MapType(String label, ScalarType<String> name, ValueType<T> value) {
             this(label, name, value, false);
+        }
+
+        public MapType(String label, ScalarType<String> name, ValueType<T> value, boolean listed) {
+            this(label, name, value, listed, false);
+        }
+
+        /** Returns a copy for values that are never secret. */
+        public MapType<T> withReadableValues() {
+            return new MapType<>(label, name, value, listed, true);
         }
     }
 

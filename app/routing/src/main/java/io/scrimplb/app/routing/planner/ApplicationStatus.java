@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The status of an application.
  *
+ * @param title what its users call it; see {@link #titleOf}. No two applications have the same title
  * @param protocol the announced protocol, or null if there is no usable announcement
  * @param routes the routes, such as {@code :443 blog.example.com/} or {@code :5432 tcp}; must not be modified
  * @param endpoints empty if all members have left
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ApplicationStatus(
         String name,
+        String title,
         @Nullable String protocol,
         List<Route> routes,
         List<EndpointStatus> endpoints,
@@ -46,7 +48,28 @@ public record ApplicationStatus(
             List<Route> routes,
             List<EndpointStatus> endpoints,
             @Nullable Instant forgottenAt) {
-        this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE);
+        this(name, titleOf(name, routes), protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE);
+    }
+
+    private static String titleOf(String name, List<Route> routes) {
+        return titleOf(
+                name,
+                routes.stream().map(Route::host).filter(host -> !host.isEmpty()).toList(),
+                routes.stream().map(Route::path).toList());
+    }
+
+    /**
+     * Returns the first domain that an application was given, with its first path unless it has the whole domain. An
+     * application without a domain is called by its name.
+     */
+    static String titleOf(String name, List<String> domains, List<String> paths) {
+        String path = paths.isEmpty() || paths.contains("/") ? "" : paths.get(0).replaceFirst("/$", "");
+        return domains.isEmpty() || domains.get(0).equals("*") ? name : domains.get(0) + path;
+    }
+
+    /** Returns a copy with another title. */
+    ApplicationStatus withTitle(String other) {
+        return new ApplicationStatus(name, other, protocol, routes, endpoints, forgottenAt, waiting, rollout);
     }
 
     /**
@@ -63,12 +86,12 @@ public record ApplicationStatus(
                 })
                 .toList();
         return new ApplicationStatus(
-                name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged));
+                name, title, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged));
     }
 
     /** Returns a copy with the given endpoints. */
     public ApplicationStatus with(List<EndpointStatus> others) {
-        return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout);
+        return new ApplicationStatus(name, title, protocol, routes, others, forgottenAt, waiting, rollout);
     }
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {

@@ -18,6 +18,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -299,11 +300,28 @@ public final class Plan {
         for (Admission.Refusal refusal : admission.refused()) {
             Application refused = refusal.definition().application();
             if (!refused.isClosed()) {
-                described.put(refused.name(), new ApplicationStatus(refused.name(), null, List.of(), List.of(), null));
+                var status = new ApplicationStatus(refused.name(), null, List.of(), List.of(), null);
+                described.put(refused.name(), status.withTitle(titleOf(refused)));
             }
         }
         applications.forEach((name, application) -> described.put(name, describe(application)));
-        return List.copyOf(described.values());
+        return withDistinctTitles(described.values());
+    }
+
+    /** The title follows the definition, so that an application keeps it while its routes are not served. */
+    private static String titleOf(Application defined) {
+        return ApplicationStatus.titleOf(defined.name(), defined.domains(), defined.paths());
+    }
+
+    /** Adds the name to a title that several applications have, for example on different ports. */
+    private static List<ApplicationStatus> withDistinctTitles(Collection<ApplicationStatus> all) {
+        Map<String, Long> uses =
+                all.stream().collect(Collectors.groupingBy(ApplicationStatus::title, Collectors.counting()));
+        return all.stream()
+                .map(application -> uses.getOrDefault(application.title(), 0L) > 1
+                        ? application.withTitle(application.title() + " (" + application.name() + ")")
+                        : application)
+                .toList();
     }
 
     private ApplicationStatus describe(MergedApplication application) {
@@ -318,6 +336,7 @@ public final class Plan {
         Candidate first = application.first();
         return new ApplicationStatus(
                 first.name(),
+                titleOf(first.application()),
                 first.application().protocol().label(),
                 routes.routesOf(first.name()),
                 endpoints,

@@ -97,7 +97,6 @@ final class RouteAssignment {
                     guards.recordServed(route, application, absent);
                 }
             }
-            won.sort(Route.ORDER);
             byApplication.put(application.name(), List.copyOf(won));
             if (!first.isDormant()) {
                 lost.forEach((obstacle, routes) -> findings.add(application, obstacle.toProblem(routes)));
@@ -549,7 +548,7 @@ final class RouteAssignment {
         return heldBack;
     }
 
-    /** Returns the routes that an application has won, sorted. */
+    /** Returns the routes that an application has won, in the order of its definition. */
     List<Route> routesOf(String application) {
         return byApplication.getOrDefault(application, List.of());
     }

@@ -32,7 +32,7 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
      * The object that an event concerns.
      *
      * @param object the identifier used in the API, such as {@code application blog}
-     * @param label the display name
+     * @param label the display name. The event log replaces the name of an application with its title
      * @param application the name of the affected application, or empty
      * @param machine the name of the affected machine, or empty
      */
@@ -66,6 +66,10 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
                 return named(machine).withMachine(machine);
             }
             return change.isOfApplication() ? ofApplication(change.subject()) : named(change.subject());
+        }
+
+        public Target withLabel(String other) {
+            return new Target(object, other, application, machine);
         }
 
         public Target withMachine(String name) {
@@ -107,6 +111,10 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
 
     public static ClusterEvent error(String kind, Target target, String message) {
         return new ClusterEvent(Severity.ERROR, kind, target, message);
+    }
+
+    public ClusterEvent withTarget(Target other) {
+        return new ClusterEvent(severity, kind, other, message, revision);
     }
 
     public String object() {

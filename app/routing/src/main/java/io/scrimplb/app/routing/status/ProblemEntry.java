@@ -9,10 +9,12 @@ import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A {@link Problem} as the API lists it.
  *
+ * @param headline the summary with the title of its application in place of the name; may be empty
  * @param message what is wrong, including the messages of the causes
  * @param hint what to do, including the hints of the causes
  * @param condition see {@link Problem#state}
@@ -24,6 +26,7 @@ public record ProblemEntry(
         Subject subject,
         Problem.Severity severity,
         String summary,
+        @JsonInclude(Include.NON_DEFAULT) String headline,
         String message,
         String hint,
         @JsonInclude(Include.NON_DEFAULT) List<Cause> causes,
@@ -35,12 +38,20 @@ public record ProblemEntry(
     public record Cause(String code, String message, String hint) {}
 
     public static ProblemEntry of(Problem problem) {
+        return of(problem, Map.of());
+    }
+
+    /** @param titles see {@link Status#titles} */
+    public static ProblemEntry of(Problem problem, Map<String, String> titles) {
+        String title =
+                problem.subject().isApplication() ? titles.get(problem.subject().name()) : null;
         return new ProblemEntry(
                 problem.code().id(),
                 problem.object(),
                 problem.subject(),
                 problem.severity(),
                 problem.summary(),
+                title == null ? "" : problem.withArgument(Problem.NAME, title).summary(),
                 problem.message(),
                 problem.hint(),
                 problem.causes().stream()
@@ -60,7 +71,8 @@ public record ProblemEntry(
      */
     public ProblemEntry withReporters(List<String> names, Instant earliest) {
         return new ProblemEntry(
-                code, object, subject, severity, summary, message, hint, causes, earliest, condition, endpoint, names);
+                code, object, subject, severity, summary, headline, message, hint, causes, earliest, condition,
+                endpoint, names);
     }
 
     public boolean isError() {

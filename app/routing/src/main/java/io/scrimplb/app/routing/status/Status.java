@@ -9,7 +9,9 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -90,5 +92,12 @@ public record Status(
         return problems.stream()
                 .filter(problem -> problem.subject().equals(subject))
                 .toList();
+    }
+
+    /** Returns the {@linkplain ApplicationStatus#title title} of each application, keyed by its name. */
+    public Map<String, String> titles() {
+        Map<String, String> titles = new LinkedHashMap<>();
+        applications.forEach(application -> titles.put(application.name(), application.title()));
+        return titles;
     }
 }

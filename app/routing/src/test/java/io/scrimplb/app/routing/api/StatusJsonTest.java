@@ -51,6 +51,7 @@ class StatusJsonTest {
             List.of(
                     new ApplicationStatus(
                             "blog",
+                            "a.example.com",
                             "http",
                             TestRoutes.of(":80 a.example.com/"),
                             List.of(new EndpointStatus(
@@ -67,7 +68,7 @@ class StatusJsonTest {
                             null,
                             3,
                             RolloutStatus.NONE),
-                    new ApplicationStatus("shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE)),
+                    new ApplicationStatus("shop", null, List.of(), List.of(), Instant.EPOCH)),
             List.of(new ListenerStatus(ListenPort.tcp(80), List.of(AddressText.parse("0.0.0.0:80")), "http", true)),
             List.of(
                     new CertificateStatus(

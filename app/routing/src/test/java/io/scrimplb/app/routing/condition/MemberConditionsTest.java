@@ -168,7 +168,7 @@ class MemberConditionsTest {
         RolloutStatus rollout = new RolloutStatus(
                 RolloutPlan.NONE, Optional.empty(), Map.of("1", ApplicationUsage.VersionState.ROLLED_BACK));
         conditions.useRollouts(
-                () -> List.of(new ApplicationStatus("db", "tcp", List.of(), List.of(), null, 0, rollout)));
+                () -> List.of(new ApplicationStatus("db", "db", "tcp", List.of(), List.of(), null, 0, rollout)));
         conditions.setHandles(KNOWN);
         Map<String, HoldMode> holds = new HashMap<>(Map.of("db", HoldMode.CANARY));
         conditions.conditionChanged(WEB, holding(holds));

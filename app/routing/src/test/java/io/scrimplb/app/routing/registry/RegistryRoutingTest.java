@@ -11,8 +11,10 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -49,6 +51,30 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog");
         assertThat(cluster.registry.spec().upstreams().get(0).endpoints().get(0).address())
                 .isEqualTo(new InetSocketAddress("10.0.0.3", 3000));
+    }
+
+    @Test
+    void anApplicationIsCalledByTheFirstDomainThatItWasGiven() {
+        cluster.backend(
+                "web",
+                http("cloud", "drive.example.com", "a.example.com"),
+                http("wiki", "drive.example.com").withPaths(List.of("/wiki", "/help")),
+                http("rest"),
+                http("shop", "shop.example.com"),
+                http("store", "shop.example.com"));
+
+        List<ApplicationStatus> applications = cluster.registry.status().applications();
+        assertThat(applications)
+                .extracting(ApplicationStatus::title)
+                .containsExactly(
+                        "drive.example.com",
+                        "rest",
+                        "shop.example.com (shop)",
+                        "shop.example.com (store)",
+                        "drive.example.com/wiki");
+        assertThat(applications.get(0).routes())
+                .extracting(Route::host)
+                .containsExactly("drive.example.com", "a.example.com");
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.config.ChangeSummary;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.process.Difference;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.Document;
@@ -79,7 +80,12 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
             case "applications", "static-backends" ->
                 new ClusterEvent.Target(key.toString(), key.name(), key.name(), "");
             case "members" -> new ClusterEvent.Target(key.toString(), key.name(), "", key.name());
-            default -> ClusterEvent.Target.named(key.toString());
+            default ->
+                ClusterEvent.Target.named(key.toString())
+                        .withLabel(
+                                key.name().equals(SharedConfigReader.ACME)
+                                        ? "Automatic certificates"
+                                        : "Settings for all applications");
         };
     }
 

@@ -36,6 +36,17 @@ public final class EventLog {
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
     private record Entry(Instant time, ClusterEvent event) {
+        /** Returns a copy that is labelled with the title of its application, if it has only the name so far. */
+        Entry withTitle(Map<String, String> titles) {
+            ClusterEvent.Target target = event.target();
+            String title = titles.get(target.application());
+            return title != null && isUntitled() ? new Entry(time, event.withTarget(target.withLabel(title))) : this;
+        }
+
+        boolean isUntitled() {
+            return event.target().label().equals(event.target().application());
+        }
+
         Listed toListed() {
             ClusterEvent.Target target = event.target();
             return new Listed(
@@ -70,6 +81,7 @@ public final class EventLog {
     private final Map<String, Integer> kinds = new HashMap<>();
 
     private long added;
+    private Map<String, String> titles = Map.of();
 
     public EventLog(Clock clock) {
         this.clock = clock;
@@ -79,6 +91,21 @@ public final class EventLog {
     public synchronized void add(ClusterEvent event) {
         append(now(), event);
         added++;
+    }
+
+    /**
+     * Sets the titles of the present applications, keyed by name. An event keeps the first title that it gets, so it can
+     * still be found when its application is gone.
+     */
+    synchronized void setTitles(Map<String, String> present) {
+        if (!present.equals(titles)) {
+            titles = present;
+            List<Entry> titled =
+                    entries.stream().map(entry -> entry.withTitle(present)).toList();
+            entries.clear();
+            entries.addAll(titled);
+            added++;
+        }
     }
 
     private void append(Instant time, ClusterEvent event) {
@@ -92,7 +119,7 @@ public final class EventLog {
         if (entries.size() == CAPACITY) {
             evict();
         }
-        entries.addLast(entry);
+        entries.addLast(entry.withTitle(titles));
         kinds.merge(entry.event().kind(), 1, Integer::sum);
     }
 
@@ -151,11 +178,27 @@ public final class EventLog {
     /** Returns the events that match a query, oldest first. */
     synchronized ArrayNode since(EventQuery wanted) {
         var unused = now();
-        List<Entry> found = entries.stream()
+        List<Entry> found = withFormerTitles().stream()
                 .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.target()))
                 .toList();
         return Entries.write(
                 found.stream().skip(Math.max(0, found.size() - wanted.limit())).map(Entry::toListed));
+    }
+
+    /** Returns the entries. One that was added after its application had gone gets the last title of that application. */
+    private List<Entry> withFormerTitles() {
+        Map<String, String> former = new HashMap<>();
+        List<Entry> all = new ArrayList<>();
+        for (Entry entry : entries) {
+            ClusterEvent.Target target = entry.event.target();
+            if (entry.event.kind().equals("application-gone")) {
+                former.put(target.application(), target.label());
+            } else if (entry.event.kind().equals("application-appeared")) {
+                former.remove(target.application());
+            }
+            all.add(entry.withTitle(former));
+        }
+        return all;
     }
 
     synchronized void write(HistoryFile.Output out) throws IOException {

@@ -128,6 +128,7 @@ public final class FleetMonitor implements Feature {
         polled = present;
         polledAtNanos = start;
         Status now = status.get();
+        events.setTitles(now.titles());
         if (last == null) {
             now.members().stream()
                     .filter(MemberStatus::self)

@@ -73,7 +73,7 @@ public final class Overview {
         }
         matched.sort(
                 Comparator.comparingInt((ApplicationStatus application) -> ranks.getOrDefault(application.name(), 0))
-                        .thenComparing(Overview::title)
+                        .thenComparing(ApplicationStatus::title)
                         .thenComparing(ApplicationStatus::name));
         List<ApplicationStatus> page =
                 matched.stream().skip(offset).limit(limit).toList();
@@ -96,6 +96,7 @@ public final class Overview {
                                 .count());
         answer.put("problem-count", problems.size());
         answer.set(PROBLEMS, Entries.write(problems.stream().limit(MAX_PROBLEMS)));
+        status.titles().forEach(answer.putObject("titles")::put);
         answer.put("matched", matched.size());
         ArrayNode rows = answer.putArray("applications");
         var access =
@@ -159,15 +160,6 @@ public final class Overview {
         return certificate.filter(Coverage::needsAttention).isPresent() ? 1 : 2;
     }
 
-    /** Returns the first domain, or the name of an application that has none. */
-    private static String title(ApplicationStatus application) {
-        return application.routes().stream()
-                .map(Route::host)
-                .filter(host -> !host.isEmpty() && !host.startsWith("*"))
-                .findFirst()
-                .orElse(application.name());
-    }
-
     private ApplicationCertificates certificates(Status status) {
         return new ApplicationCertificates(status, https.get().equals("acme"));
     }
@@ -175,6 +167,7 @@ public final class Overview {
     private static boolean matches(ApplicationStatus application, String filter) {
         Predicate<String> found = text -> text.toLowerCase(Locale.ROOT).contains(filter);
         return found.test(application.name())
+                || found.test(application.title())
                 || application.routes().stream().map(Route::toString).anyMatch(found)
                 || application.endpoints().stream()
                         .anyMatch(endpoint -> found.test(endpoint.label())

@@ -41,7 +41,7 @@ final class ProblemMerge {
             }
         });
         for (Problem problem : further) {
-            ProblemReport.Entry found = ProblemReport.Entry.of(problem.withSince(Instant.now()));
+            ProblemReport.Entry found = ProblemReport.Entry.of(problem.withSince(Instant.now()), Map.of());
             merged.putIfAbsent(found.identity(), found.problem());
         }
         return merged.values().stream()

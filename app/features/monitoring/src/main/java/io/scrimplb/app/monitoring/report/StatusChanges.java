@@ -125,9 +125,10 @@ final class StatusChanges {
                 events.add(ClusterEvent.info("application-recovered", target, "has an instance again"));
             }
         }
-        known.keySet()
-                .forEach(name ->
-                        events.add(ClusterEvent.info("application-gone", Target.ofApplication(name), "is gone")));
+        for (ApplicationStatus gone : known.values()) {
+            Target target = Target.ofApplication(gone.name()).withLabel(gone.title());
+            events.add(ClusterEvent.info("application-gone", target, "is gone"));
+        }
     }
 
     private void compareVersions(Target target, ApplicationStatus was, ApplicationStatus application) {

@@ -1,8 +1,10 @@
 // The dialogs in which an operator changes one thing.
+
 import { applicationPath, filePath, read, readDocument, readFile, send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
-import { instanceName, isHttp, titleOf } from './facts.js';
+import { instanceName, isHttp } from './facts.js';
 import { list, plural } from './format.js';
+import { titleOf } from './titles.js';
 import { currentRoute, Field, html, notifyFailure, Select } from './ui.js';
 
 /** @import { Question } from './changes.js' */
@@ -46,7 +48,7 @@ export function drain(application, endpoint) {
       If no instance is left, clients get 503.`,
     step: ({ state }) => ({
       ...ofEndpoint(application, endpoint, { state }),
-      comment: `${verb(state)} ${instanceName(endpoint)} for ${application}`,
+      comment: `${verb(state)} ${instanceName(endpoint)} for ${titleOf(application)}`,
     }),
   });
 }
@@ -81,7 +83,7 @@ export const enable = reading(async (/** @type {string} */ application, /** @typ
     action: 'Put back',
     step: () => ({
       ...ofEndpoint(application, endpoint, { state: null }),
-      comment: `Put ${instanceName(endpoint)} back for ${application}`,
+      comment: `Put ${instanceName(endpoint)} back for ${titleOf(application)}`,
     }),
   });
 });
@@ -99,7 +101,7 @@ export function weigh(application, endpoint) {
     action: 'Set weight',
     step: ({ weight }) => ({
       ...ofEndpoint(application, endpoint, { weight: Number(weight) }),
-      comment: `Weight ${weight} for ${instanceName(endpoint)} of ${application}`,
+      comment: `Weight ${weight} for ${instanceName(endpoint)} of ${titleOf(application)}`,
     }),
   });
 }
@@ -113,7 +115,7 @@ export function drainMachine(machine, problems) {
   const troubled = (machine.applications ?? []).filter(name =>
     problems.some(({ subject }) => subject.kind === 'application' && subject.name === name),
   );
-  const warning = troubled.length ? ` First check the problems of ${list(troubled)}.` : '';
+  const warning = troubled.length ? ` First check the problems of ${list(troubled.map(titleOf))}.` : '';
   change({
     ...outOfService,
     title: `Take ${machine.name} out of service?`,
@@ -151,7 +153,7 @@ export const balance = reading(async (/** @type {string} */ application) => {
   const document = `applications/${application}`;
   const now = (await readDocument(document)).content?.balance;
   change({
-    title: `Balancing of ${application}`,
+    title: `Balancing of ${titleOf(application)}`,
     text: 'Requests in flight are not affected.',
     initial: { policy: typeof now === 'string' ? now : (now?.policy ?? 'own') },
     fields: field => html`<${Select} label="Each request goes to" options=${POLICIES} ...${field('policy')} />`,
@@ -159,7 +161,7 @@ export const balance = reading(async (/** @type {string} */ application) => {
     step: ({ policy }) => ({
       document,
       body: { balance: policy === 'own' ? null : policy },
-      comment: `Balancing of ${application}: ${policy}`,
+      comment: `Balancing of ${titleOf(application)}: ${policy}`,
     }),
   });
 });
@@ -187,7 +189,7 @@ function takeOffline(application, wording) {
     ...wording,
     step: ({ message, minutes }) => ({
       document: `applications/${application.name}`,
-      comment: `Take ${application.name} offline`,
+      comment: `Take ${titleOf(application)} offline`,
       body: {
         maintenance: {
           message,
@@ -206,7 +208,7 @@ function putOnline(application) {
     step: () => ({
       document: `applications/${application.name}`,
       body: { maintenance: null },
-      comment: `Put ${application.name} online`,
+      comment: `Put ${titleOf(application)} online`,
     }),
   });
 }
@@ -274,7 +276,7 @@ export const DECISIONS = {
  */
 export function decideVersion(application, version, decision) {
   const [action, text] = DECISIONS[decision];
-  const comment = `${action} ${version || 'the one without a version'} of ${application}`;
+  const comment = `${action} ${version || 'the one without a version'} of ${titleOf(application)}`;
   change({
     title: `${comment}?`,
     text,

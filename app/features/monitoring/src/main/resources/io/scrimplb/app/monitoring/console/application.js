@@ -10,17 +10,17 @@ import {
   instanceName,
   isHttp,
   needsWildcard,
-  PROTOCOLS,
   Protection,
   Routes,
   stateOf,
   Target,
-  titleOf,
   unitOf,
 } from './facts.js';
 import { ago, availability, capital, count, date, duration, list, moment, percent, plural } from './format.js';
 import { Message, Problems } from './overview.js';
 import { RequestList } from './requests.js';
+import { settingRows } from './setting-words.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Card,
@@ -44,35 +44,11 @@ import { wildcardButton } from './wildcards.js';
 
 /** @import { Decision } from './actions.js' */
 /** @import { ApplicationProps, Unit } from './facts.js' */
+/** @import { SettingRow } from './setting-words.js' */
 /** @import { Column, MarkState, RouteProps } from './ui.js' */
-
-/** @typedef {{ id: string, name: string, origin: string, texts: string[] }} SettingRow */
 
 const LIVE = 1000; // ms between two readings while the page shows CPU and memory
 const GIGABYTE = 2 ** 30; // as the sizes of machines are given
-
-/**
- * The words of the forms for the common keys and for their values. Other settings are shown as YAML has them.
- *
- * @type {Record<string, [name: string, values?: Record<string, string>]>}
- */
-const SETTING_WORDS = {
-  protocol: ['Target speaks', PROTOCOLS],
-  'backend-tls.insecure': ['Self-signed certificate', { true: 'accepted', false: 'refused' }],
-  'backend-tls.server-name': ["Target's TLS name"],
-  allow: ['Only from', { private: 'private networks' }],
-  deny: ['Never from', { private: 'private networks' }],
-  auth: ['Login'],
-  password: ['Password'],
-  login: ['Login'],
-  header: ['Headers'],
-  headers: ['Headers'],
-  redirect: ['Redirect'],
-  'health.path': ['Health check path'],
-  'health.interval': ['Health check every'],
-  'balance.policy': ['Balancing', { drf: 'DRF' }],
-  'balance.costs': ['Costs of requests'],
-};
 
 /** @param {Api.Endpoint} endpoint */
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
@@ -254,66 +230,13 @@ function certificateLink({ state, name, 'not-after': end }) {
 }
 
 /**
- * Turns effective values into rows. The values of one filter share a row, which is named after what the filter does.
- * The costs of DRF share one too.
- *
- * @param {Api.EffectiveValue[]} values
- * @param {Api.Endpoint[]} endpoints
- */
-function settingRows(values, endpoints) {
-  /** @type {Map<string, SettingRow>} */
-  const rows = new Map();
-  for (const { key, value, origin } of values) {
-    if (value === null) continue;
-    const [, name, index, field] = key.match(/^(balance\.costs)\[(\d+)]\.(.+)/) ?? [];
-    if (name) {
-      const costs = rows.get(name) ?? { id: name, name, origin, texts: [] };
-      costs.texts[Number(index)] = [costs.texts[Number(index)], `${field} ${value}`].filter(Boolean).join(', ');
-      rows.set(name, costs);
-      continue;
-    }
-    const [, filter, part, detail] = key.match(/^(filters(?:\[\d+])?)\.([\w-]+)\.?(.*)/) ?? [];
-    const id = `${filter ?? key} ${origin}`;
-    const row = rows.get(id) ?? { id, name: filter ? 'filter' : settingName(key, endpoints), origin, texts: [] };
-    const isCondition = part === 'when' || part === 'unless';
-    if (filter && !isCondition && row.name === 'filter') row.name = part;
-    const label = [part !== row.name && part, detail]
-      .filter(Boolean)
-      .join(' ')
-      .replace(/\[\d+]/g, '');
-    const text = value.replace(/^\[(.+)]$/, '$1');
-    row.texts.push(label ? `${label}: ${text}` : text);
-    rows.set(id, row);
-  }
-  return [...rows.values()];
-}
-
-/** @type {(row: SettingRow) => SettingRow} */
-function inFormWords(row) {
-  const [name, values = {}] = SETTING_WORDS[row.name] ?? [row.name];
-  return { ...row, name, texts: row.texts.map(text => (Object.hasOwn(values, text) ? values[text] : text)) };
-}
-
-/**
- * The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
- *
- * @param {string} key
- * @param {Api.Endpoint[]} endpoints
- */
-function settingName(key, endpoints) {
-  if (key.endsWith('max-ejected')) return `${key} (share of instances that failures may take out of use)`;
-  const [, address, setting] = key.match(/^endpoints\.(.+)\.(state|weight)$/) ?? [];
-  return address ? `${setting} of ${endpoints.find(endpoint => endpoint.address === address)?.label || address}` : key;
-}
-
-/**
  * Replaces the name of a shared document, such as applications/blog, which only the API uses.
  *
  * @param {string} origin
  */
 const inWords = origin =>
   origin
-    .replace(/^\//, 'the file /')
+    .replace(/^(\/.*?)(:\d+:\d+)?$/, 'the file $1')
     .replace(/^document static-backends\/.*/, 'the console')
     .replace(/^(applications|static-backends|members)\/[^/]*$/, 'set in the console')
     .replace(/^defaults\/applications$/, 'set for all applications');
@@ -347,9 +270,14 @@ function Settings({ application }) {
   const isDefinition = origin =>
     (places.length === 1 && [origin, `document ${origin}`].includes(places[0].place)) ||
     places.some(({ place }) => place.startsWith('lease ') && place.replace('lease', 'defined on') === origin);
+  /** @param {SettingRow} row */
+  function nameOf({ name: words, key, origins }) {
+    const elsewhere = new Set(origins.filter(origin => !isDefinition(origin)).map(inWords));
+    return lines(html`<span title="In YAML: ${key}">${words}</span>`, list([...elsewhere]));
+  }
   /** @type {Column<SettingRow>[]} */
   const columns = [
-    ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && inWords(row.origin))],
+    ['Setting', nameOf],
     ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
   ];
   const rows = settingRows(values, application.endpoints);
@@ -360,13 +288,13 @@ function Settings({ application }) {
   return html`
     <${Card} id="settings" title="Settings" tools=${useCanChange() && yaml}>
       <dl class="pairs">
-        <dt>Name</dt><dd>${name}</dd>
+        <dt>Name in commands</dt><dd>${name}</dd>
         <dt>Leads to</dt><dd><${Target} application=${application} /></dd>
         ${certificate && html`<dt>Certificate</dt><dd>${certificateLink(certificate)}</dd>`}
         ${places.length > 0 && html`<dt>Defined in</dt><dd>${definedIn(places.map(({ place }) => place))}</dd>`}
       </dl>
-      ${table(rows.filter(({ origin }) => origin !== 'default').map(inFormWords))}
-      <${Fold} id="defaults" title="Defaults">${table(rows.filter(({ origin }) => origin === 'default'))}<//>
+      ${table(rows.filter(({ origins }) => origins.length > 0))}
+      <${Fold} id="defaults" title="Defaults">${table(rows.filter(({ origins }) => !origins.length))}<//>
     <//>`;
 }
 
@@ -477,7 +405,7 @@ export function ApplicationPage({ route }) {
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
-      <${Page} title=${name}
+      <${Page} title=${titleOf(name)}
         lead="There is no application with this name. It will appear here as soon as it is defined.">
         <${RecentEvents} application=${name} />
       <//>`;

@@ -1,8 +1,10 @@
 // The list of applications, from which each can be edited, taken offline and removed.
+
 import { OfflineButton, remove } from './actions.js';
 import { Trend } from './charts.js';
-import { isHttp, Protection, stateOf, Target, titleOf, unitOf } from './facts.js';
+import { isHttp, Protection, stateOf, Target, unitOf } from './facts.js';
 import { bytes, count, date, list, plural, transfer } from './format.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Card,
@@ -30,6 +32,8 @@ const ISSUERS = { acme: 'Automatic', uploaded: 'Uploaded', 'local-ca': 'Local CA
 function domain(application) {
   const { name, urls: [url] = [], ports = [], 'url-count': all = 0 } = application;
   const title = titleOf(application);
+  const port = url ? url.match(/^\w+:\/\/[^/]+:(\d+)(\/|$)/)?.[1] : list(ports);
+  const details = [all > 1 && `+${count(all - 1)}`, port && `port ${port}`].filter(Boolean);
   const visit = html`
     <a class="visit" href=${url} target="_blank" rel="noopener noreferrer" aria-label="Open ${title}">
       <${Icon} name="open" />
@@ -37,8 +41,7 @@ function domain(application) {
   return named(
     stateOf(application).mark,
     html`<a href=${applicationLink(name)}>${title}</a>`,
-    all > 1 && html` <span class="dim">+${count(all - 1)}</span>`,
-    title === name && ports.length > 0 && html` <span class="dim">port ${list(ports)}</span>`,
+    details.length > 0 && html` <span class="dim">${details.join(', ')}</span>`,
     /^https?:/.test(url) && visit,
   );
 }

@@ -39,7 +39,7 @@ const button = route => html`
 const RouteTable = ({ routes }) => html`
   <${Table} rows=${routes} rowKey=${route => route.url} columns=${[
     ['Route', route => route.url],
-    ['Served for', route => route.application],
+    ['Name of its application', route => route.application],
     ['Protected by', route => readable(route.protection)],
     useCanChange() && ['Action', button, 'actions'],
   ]} />`;

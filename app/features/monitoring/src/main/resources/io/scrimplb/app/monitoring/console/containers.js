@@ -1,5 +1,7 @@
 // The list from which a running container is picked.
+
 import { list } from './format.js';
+import { titleOf } from './titles.js';
 import { html } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
@@ -14,7 +16,7 @@ const portOf = ({ ports }) => String(WEB_PORTS.find(port => ports.includes(port)
 /** @param {Api.Container} container */
 function option({ name, ports, applications }) {
   const shownPorts = ports.length > 0 && `${ports.length > 1 ? 'ports' : 'port'} ${ports.slice(0, 6).join(', ')}`;
-  const detail = applications.length ? `as ${list(applications)}` : shownPorts;
+  const detail = applications.length ? `as ${list(applications.map(titleOf))}` : shownPorts;
   return html`<option key=${name} value=${name}>${name}${detail && ` (${detail})`}</option>`;
 }
 

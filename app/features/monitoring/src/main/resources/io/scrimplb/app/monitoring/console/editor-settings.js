@@ -1,7 +1,8 @@
 // The fields of the editor for the everyday settings: who may use an application, its headers and its health check.
+
 import { applicationPath, find, read, readAccess, withQuery } from './api.js';
 import { ask } from './changes.js';
-import { PROTECTION, titleOf } from './facts.js';
+import { PROTECTION } from './facts.js';
 import { list } from './format.js';
 import {
   ACCESS_KEYS,
@@ -13,6 +14,7 @@ import {
   settingFields,
   speaksHttp,
 } from './settings.js';
+import { titleOf } from './titles.js';
 import {
   Check,
   Field,
@@ -131,7 +133,7 @@ async function copyAccess({ values, set }, { name, protection }, withPaths = tru
   // A part of the protection would admit more clients than the source does.
   if (!complete || !fits) {
     throw new Error(
-      `Not copied: the protection of ${name} does not fit this form. Enter the users or networks yourself.`,
+      `Not copied: the protection of ${titleOf(name)} does not fit this form. Enter the users or networks yourself.`,
     );
   }
   // The paths apply to all fields, so those of the source must not limit a field that stays.
@@ -243,7 +245,7 @@ export function OpenPathNote({ values, set, start }) {
   if (!applies || !above) return null;
   const copy = () => copyAccess({ values, set }, above.site, false).then(rest => rest && notify(rest), notifyFailure);
   return html`
-    <p class="caution" role="status">${above.url} does not get the protection of ${above.site.name}.${' '}
+    <p class="caution" role="status">${above.url} does not get the protection of ${titleOf(above.site)}.${' '}
       <button type="button" class="link" onClick=${copy}>Use the same protection</button></p>`;
 }
 

@@ -1,4 +1,5 @@
 // The form that adds or changes an application, with the less common settings folded away.
+
 import { ApiError, send } from './api.js';
 import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';
@@ -24,6 +25,7 @@ import {
   suggestedName,
   takesWholePort,
 } from './settings.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Copyable,
@@ -65,7 +67,7 @@ import {
 function confirmLossOfLogin({ name, login, protocol, allow }, act) {
   const what = login === 'password' ? 'password' : 'login';
   ask({
-    title: `Delete the ${what} of ${name}?`,
+    title: `Delete the ${what} of ${titleOf(name)}?`,
     text: `Only HTTP can ask for a ${what}. With ${protocol.toUpperCase()},
       everybody ${allow.trim() ? `in ${allow}` : 'who reaches the port'} can connect without it.`,
     action: `Delete the ${what} and save`,
@@ -266,5 +268,5 @@ export function EditorPage({ route }) {
     return html`<${Form} start=${start} query=${route.query} onPrepared=${setPrepared} />`;
   }
   return html`
-    <div class="editor"><${Page} title=${name ? `Edit ${name}` : 'Add an application'}>${content()}<//></div>`;
+    <div class="editor"><${Page} title=${name ? `Edit ${titleOf(name)}` : 'Add an application'}>${content()}<//></div>`;
 }

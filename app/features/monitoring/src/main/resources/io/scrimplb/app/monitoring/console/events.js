@@ -2,6 +2,7 @@
 import { relativePath, withQuery } from './api.js';
 import { undo } from './changes.js';
 import { list, moment, readable } from './format.js';
+import { titleOf } from './titles.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
 /** @import { Resource, RouteProps } from './ui.js' */
@@ -198,7 +199,7 @@ function useEvents(limit, application) {
 /** @param {RecentEventsProps} props */
 export function RecentEvents({ application }) {
   const [events, resource] = useEvents(READ, application);
-  const tools = html`<a href=${withQuery('#/events', { filter: application })}>All events</a>`;
+  const tools = html`<a href=${withQuery('#/events', { filter: application && titleOf(application) })}>All events</a>`;
   return html`
     <${Card} id="events" title="What changed" tools=${tools}>
       ${events ? html`<${Lines} lines=${summary(events)} none="Nothing yet." />` : html`<${Pending} of=${resource} />`}
@@ -210,7 +211,8 @@ export function EventsPage({ route }) {
   const { filter = '' } = route.query;
   const [events, resource] = useEvents(ALL);
   /** @param {Api.Event} event */
-  const fits = event => `${event.object} ${readable(event.message)}`.toLowerCase().includes(filter.toLowerCase());
+  const fits = ({ label, application = '', object, message }) =>
+    `${label} ${titleOf(application)} ${object} ${readable(message)}`.toLowerCase().includes(filter.toLowerCase());
   const lines = events?.filter(fits).map(alone);
   return html`
     <${Page} title="Events" lead="What happened and who changed what, newest first."

@@ -1,5 +1,7 @@
 // What the list and the page of an application both say about it.
+
 import { count, list, moment, plural, readable } from './format.js';
+import { headlineOf } from './titles.js';
 import { html, Icon } from './ui.js';
 
 /** @import { MarkState } from './ui.js' */
@@ -44,10 +46,11 @@ const BRIEF_CAUSES = {
 };
 
 /** @param {Api.Problem} problem */
-function briefly({ code, causes = [], summary, message }) {
+function briefly(problem) {
+  const { code, causes = [], message } = problem;
   const cause = BRIEF_CAUSES[causes[0]?.code ?? code];
   // If other instances work, the summary names the one that does not.
-  return code === 'application-degraded' ? summary : (cause ?? readable(message));
+  return code === 'application-degraded' ? headlineOf(problem) : (cause ?? readable(message));
 }
 
 /**
@@ -59,14 +62,6 @@ export const needsWildcard = fault => Boolean(fault?.message?.includes('points i
 
 /** @param {string} url */
 const withoutScheme = url => url.replace(/^https?:\/\/|\{path}|\{query}/g, '').replace(/\/$/, '');
-
-/**
- * What the user knows an application by: its first domain, or its name if it has none.
- *
- * @param {Api.Application} application
- */
-export const titleOf = ({ name, urls = [], domains }) =>
-  urls.length ? withoutScheme(urls[0]) : (domains.find(domain => domain !== '*') ?? name);
 
 /**
  * What an instance is on its machine, such as cloud:80 for a container.

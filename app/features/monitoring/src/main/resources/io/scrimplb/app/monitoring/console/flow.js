@@ -1,7 +1,9 @@
 // Where requests go: from the load balancers to the machines and their applications. It shows the ways, also while
 // nobody uses them.
+
 import { count, plural } from './format.js';
 import { byMachine, machineMark } from './machines.js';
+import { titleOf } from './titles.js';
 import { applicationLink, Card, html, Mark, Pending, pace, Shared, useContext, useResource } from './ui.js';
 
 /** @import { MergedMachine } from './machines.js' */
@@ -39,7 +41,7 @@ function Branch({ mark, name, way, rate, share, applications, more = 0 }) {
   const tags = applications.map(
     one => html`
       <a class="tag" href=${applicationLink(one.name)}>
-        ${one.mark && html`<${Mark} state=${one.mark} />`}${one.name}
+        ${one.mark && html`<${Mark} state=${one.mark} />`}${titleOf(one)}
       </a>`,
   );
   return html`

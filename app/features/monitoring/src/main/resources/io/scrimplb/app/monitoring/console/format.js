@@ -1,4 +1,5 @@
 // Numbers, times and settings as text for people.
+import { titleOf } from './titles.js';
 
 /** @typedef {string | number} Time as the API writes it, or in ms since 1970 */
 
@@ -64,8 +65,17 @@ export const causeInWords = code => ERROR_CAUSES[code] ?? code.replaceAll('-', '
  */
 export const readable = text =>
   localTimes(text)
-    .replace(/(^|[ (])(?:the )?(?:document )?static-backends\//gm, '$1the shared definition of ')
-    .replace(/(^|\b(?:from|in) )(?=\/\S*\/apps\.d\/\S)/gm, '$1the application file ')
+    .replace(
+      /(^|[ (])(?:the )?(?:document )?static-backends\/([\w.-]*\w)/gm,
+      (_, before, name) => `${before}the shared definition of ${titleOf(name)}`,
+    )
+    .replace(/(?<=\(|\b(?:but|by) )application ([\w.-]*\w)/g, (all, name) =>
+      titleOf(name) === name ? all : titleOf(name),
+    )
+    .replace(
+      /(^|\b(?:from|in) )(?=\/\S*\/apps\.d\/\S)/gm,
+      (_, before) => `${before}${before ? 'the' : 'The'} application file `,
+    )
     .replace(/(?<=\()[a-z-]+(?=\))/g, code => ERROR_CAUSES[code] ?? code);
 
 /** @param {string} time */

@@ -1,7 +1,9 @@
 // The machines of the cluster, and how one is added.
+
 import { drainMachine, enableMachine, revoke } from './actions.js';
 import { send } from './api.js';
 import { ago, count, moment, percent } from './format.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Card,
@@ -206,7 +208,7 @@ const meter = (name, share) =>
 function applicationsOf({ applications = [], 'application-count': all = 0 }) {
   return html`
     <div class="tags">
-      ${applications.map(name => html`<a class="tag" href=${applicationLink(name)}>${name}</a>`)}
+      ${applications.map(name => html`<a class="tag" href=${applicationLink(name)}>${titleOf(name)}</a>`)}
       ${all > applications.length && html`<span class="dim">and ${count(all - applications.length)} more</span>`}
       ${!all && html`<span class="dim">None</span>`}
     </div>`;
@@ -216,7 +218,7 @@ function applicationsOf({ applications = [], 'application-count': all = 0 }) {
 function revokeMachine(machine) {
   const { applications = [], 'application-count': all = 0 } = machine;
   const others = all > applications.length ? ' and others' : '';
-  const loss = all ? ` It stops serving ${applications.join(', ')}${others}.` : '';
+  const loss = all ? ` It stops serving ${applications.map(titleOf).join(', ')}${others}.` : '';
   revoke(machine, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${loss}`);
 }
 

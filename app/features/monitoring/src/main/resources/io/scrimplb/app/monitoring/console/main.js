@@ -1,4 +1,5 @@
 // The frame of the console: who is logged in, the navigation, and which page the address names.
+
 import { forgetToken, keepToken, read, send, withQuery } from './api.js';
 import { ApplicationPage } from './application.js';
 import { PAGE_SIZE } from './applications.js';
@@ -10,6 +11,7 @@ import { MachinesPage } from './machines.js';
 import { headline, OverviewPage, ProblemsPage } from './overview.js';
 import { RequestsPage } from './requests.js';
 import { SourcePage } from './source.js';
+import { setTitles, titleOf } from './titles.js';
 import {
   currentRoute,
   Failure,
@@ -26,6 +28,7 @@ import {
   useEffect,
   useEvent,
   useFields,
+  useMemo,
   useRef,
   useResource,
   useSettled,
@@ -59,8 +62,8 @@ const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#
  * @returns {Destination}
  */
 function pageOf([first = '', name, action]) {
-  if (first === 'apps' && action === 'yaml') return ['', name, SourcePage];
-  if (first === 'apps' && name) return ['', name, action === 'edit' ? EditorPage : ApplicationPage];
+  if (first === 'apps' && action === 'yaml') return ['', titleOf(name), SourcePage];
+  if (first === 'apps' && name) return ['', titleOf(name), action === 'edit' ? EditorPage : ApplicationPage];
   if (first === 'add') return ['', 'Add an application', EditorPage];
   if (first === 'problems') return ['', 'Problems', ProblemsPage];
   return NAVIGATION.find(([path]) => path === first) ?? [null, 'No such page', NotFound];
@@ -133,7 +136,7 @@ function describeSession({ name, role }) {
 /** @param {ConsoleProps} props */
 function Console({ session, route, onLogOut }) {
   const [span, setSpan] = usePreference('scrimp-span', /** @type {Span[]} */ (Object.keys(SPANS)), '24h');
-  const [section, title, Shown] = pageOf(route.parts);
+  const [section, , Shown] = pageOf(route.parts);
   const address = route.parts.join('/');
   const main = useRef(/** @type {HTMLElement | null} */ (null));
   const rows =
@@ -147,6 +150,8 @@ function Console({ session, route, onLogOut }) {
   const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150), pace);
   const site = overview.data;
   const lost = overview.error;
+  useMemo(() => site && setTitles(site), [site]);
+  const [, title] = pageOf(route.parts);
   const state = site && headline(site, lost);
 
   useEffect(() => {

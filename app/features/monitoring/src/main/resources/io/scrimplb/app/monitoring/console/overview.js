@@ -1,4 +1,5 @@
 // The first page: whether all is well, what is wrong, and the applications.
+
 import { drainAt } from './actions.js';
 import { withQuery } from './api.js';
 import { Applications } from './applications.js';
@@ -7,6 +8,7 @@ import { BlockingRoutes, UnusedRoutes, useClosedRoutes } from './closed.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
 import { count, duration, moment, plural, readable } from './format.js';
+import { headlineOf, titleOf } from './titles.js';
 import {
   applicationLink,
   html,
@@ -60,7 +62,7 @@ export function headline(site, lost) {
   const [worst] = worstFirst(site);
   const problems = site['problem-count'];
   const { applications } = site.totals;
-  if (worst) return { mark: worst.severity, text: worst.summary, short: plural(problems, 'problem') };
+  if (worst) return { mark: worst.severity, text: headlineOf(worst), short: plural(problems, 'problem') };
   if (site.unanswered.length)
     return {
       mark: 'warning',
@@ -83,7 +85,7 @@ export function headline(site, lost) {
 function placeOf(problem) {
   const application = applicationOf(problem);
   const { kind } = problem.subject;
-  if (application) return [applicationLink(application), `Show ${application}`, application];
+  if (application) return [applicationLink(application), `Show ${titleOf(application)}`, application];
   if (['certificate', 'certificates', 'certificates of'].includes(kind)) return ['#/certificates', 'Show certificates'];
   if (['backend', 'load balancer', 'member'].includes(kind)) return ['#/machines', 'Show machines'];
   return kind === 'shared configuration' ? ['#/events', 'Show changes'] : [];
@@ -126,7 +128,7 @@ export const Problems = ({ problems, explain = problem => html`<${Message} of=${
   <ul class="problems">${problems.map(
     problem => html`
     <li key=${problem.object + problem.summary + problem.since}>
-      ${named(problem.severity, problem.summary, explain(problem), html`<${Help} problem=${problem} />`)}
+      ${named(problem.severity, headlineOf(problem), explain(problem), html`<${Help} problem=${problem} />`)}
     </li>`,
   )}
   </ul>`;

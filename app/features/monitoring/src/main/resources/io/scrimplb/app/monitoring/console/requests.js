@@ -1,6 +1,9 @@
 // The last requests, and why a request goes where it goes.
+
 import { read, withQuery } from './api.js';
-import { capital, causeInWords, count, date, day, duration, exactClock, percent } from './format.js';
+import { capital, causeInWords, count, date, day, duration, exactClock, percent, readable } from './format.js';
+import { filterInWords } from './setting-words.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Failure,
@@ -51,6 +54,9 @@ const pairs = entries => html`
 /** @type {(name: string, text: View) => Pair} */
 const pair = (name, text) => [name, text];
 
+/** @param {string} text */
+const advice = text => pair('Advice', readable(text));
+
 /**
  * The steps of one request in an answer of /explain.
  *
@@ -60,6 +66,7 @@ const pair = (name, text) => [name, text];
 function steps({ url, listener, certificate, filters, route, application, result }) {
   const endpoints = application?.endpoints ?? [];
   const end = certificate?.valid && certificate['not-after'];
+  const outcome = result.message.replace(/(?<=^to |\bof )[\w.-]+(?= at |$)/, titleOf);
   return [
     ['Request', url],
     listener && ['Listener', `Port ${listener.name}, ${listener.protocol}`],
@@ -67,8 +74,8 @@ function steps({ url, listener, certificate, filters, route, application, result
       'Certificate',
       `${certificate.name}, ${end ? `valid until ${date(end)}` : 'not valid for this request'}`,
     ],
-    route && ['Route', `${route.host}${route.path} \u2192 ${route.application}`],
-    ...filters.map(filter => pair('Filter', `${filter.name}: ${filter.effect}`)),
+    route && ['Route', `${route.host}${route.path} \u2192 ${titleOf(route.application ?? '')}`],
+    ...filters.map(filterInWords),
     [
       'Instance',
       endpoints
@@ -79,7 +86,7 @@ function steps({ url, listener, certificate, filters, route, application, result
     ...endpoints
       .filter(one => !one.candidate)
       .map(one => pair('Left out', `${one.target} ${one.objections?.map(({ reason }) => reason).join(', ')}`)),
-    ['Result', `${capital(result.kind)}: ${result.message}`],
+    ['Result', `${capital(result.kind)}: ${outcome}`],
   ];
 }
 
@@ -106,7 +113,7 @@ function Explanation({ url, method, client }) {
   return html`
     <div id="explanation" aria-live="polite">
       <${Failure} error=${error} />
-      ${answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(text => pair('Advice', text))])}
+      ${answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(advice)])}
     </div>`;
 }
 
@@ -127,7 +134,7 @@ function explain(request) {
       ['Client', request.client],
       application && [
         'Application',
-        html`<a href=${applicationLink(application)}>${application}</a>${label && ` at ${label}`}`,
+        html`<a href=${applicationLink(application)}>${titleOf(application)}</a>${label && ` at ${label}`}`,
       ],
       ['Request id', request['request-id']],
     ])}
@@ -221,7 +228,7 @@ export function RequestsPage({ route }) {
   const query = status === 'unrouted' ? { filter, unrouted: true } : { application, filter, status };
   const tools = html`<button type="button" onClick=${askForAddress}>Explain an address…</button>`;
   return html`
-    <${Page} title=${application ? `Requests of ${application}` : 'Requests'} tools=${tools}
+    <${Page} title=${application ? `Requests of ${titleOf(application)}` : 'Requests'} tools=${tools}
       lead="Live requests, newest first. Click a request to see where it went, and why.">
       <section class="card" id="requests" aria-label="Last requests">
         <div class="tools">

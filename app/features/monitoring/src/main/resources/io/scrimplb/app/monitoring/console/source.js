@@ -1,7 +1,9 @@
 // The page that edits an application as YAML. The load balancer checks the text while it is typed.
+
 import { applicationPath, filePath, read, readDocument, readFile } from './api.js';
 import { save, validate } from './changes.js';
 import { sentence, yaml } from './format.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   html,
@@ -151,7 +153,7 @@ function Editor({ name, source }) {
       <form class="card" onSubmit=${submit}>
         <div class="source">
           <div aria-hidden="true">${lines.map(showLine)}</div>
-          <textarea ref=${input} name="text" aria-label="YAML of ${name}" aria-describedby="verdict"
+          <textarea ref=${input} name="text" aria-label="YAML of ${titleOf(name)}" aria-describedby="verdict"
             aria-invalid=${errors.length > 0} autocapitalize="off" autocomplete="off" spellcheck=${false}
             value=${text} onInput=${event => setText(event.target.value)} />
         </div>
@@ -187,7 +189,7 @@ export function SourcePage({ route }) {
   }, []);
   const content = source ? html`<${Editor} name=${name} source=${source} />` : html`<${Pending} of=${{ error }} />`;
   return html`
-    <${Page} title="Edit ${name} as YAML" lead=${source?.lead}>
+    <${Page} title="Edit ${titleOf(name)} as YAML" lead=${source?.lead}>
       ${canChange ? content : html`<p>A viewer cannot change anything. Log in as an operator.</p>`}
     <//>`;
 }

@@ -20,7 +20,7 @@ import { sentence } from './format.js';
 /** @typedef {{ route: Route }} RouteProps */
 
 export const { render } = preact;
-export const { useContext, useEffect, useRef, useState } = preactHooks;
+export const { useContext, useEffect, useMemo, useRef, useState } = preactHooks;
 export const html = htm.bind(preact.h);
 
 /** What every page knows: the session, the answer of /overview as site, and the time span. */

@@ -64,6 +64,24 @@ final class EventsTest {
     }
 
     @Test
+    void anEventKeepsTheTitleOfItsApplicationWhetherThatIsComingPresentOrGone() {
+        EventLog log = new EventLog(new TestClock());
+        ClusterEvent.Target cloud = ClusterEvent.Target.ofApplication("cloud");
+
+        log.add(ClusterEvent.info("configuration-changed", cloud, "added"));
+        log.setTitles(Map.of("cloud", "drive.example.com"));
+        log.add(ClusterEvent.info("configuration-changed", cloud, "changed"));
+        log.setTitles(Map.of());
+        log.add(ClusterEvent.info("application-gone", cloud.withLabel("drive.example.com"), "is gone"));
+        log.add(ClusterEvent.info("configuration-changed", cloud, "removed"));
+        assertThat(log.since(ALL_EVENTS).findValuesAsText("label")).containsOnly("drive.example.com");
+
+        log.setTitles(Map.of("cloud", "other.example.com"));
+        assertThat(log.since(ALL_EVENTS).findValuesAsText("label"))
+                .startsWith("drive.example.com", "drive.example.com", "drive.example.com");
+    }
+
+    @Test
     void theOldestEventMakesRoomAndTimesAreUnique() {
         EventLog log = new EventLog(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         for (int i = 0; i < EventLog.CAPACITY + 5; i++) {

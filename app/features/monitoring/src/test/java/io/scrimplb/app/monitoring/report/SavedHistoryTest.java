@@ -69,7 +69,14 @@ final class SavedHistoryTest {
             var endpoint = new EndpointStatus(
                     "web", "10.0.0.1:80", 100, null, false, 0, Map.of(), "", EndpointStatus.Origin.NONE, null);
             balancer.applications.add(new ApplicationStatus(
-                    "blog", "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE));
+                    "blog",
+                    "blog",
+                    "http",
+                    TestRoutes.of(":80 a.test/"),
+                    List.of(endpoint),
+                    null,
+                    0,
+                    RolloutStatus.NONE));
             for (int second = from; second <= to; second += 10) {
                 Duration age = Duration.ofSeconds(second - from);
                 long millis = balancer.clock.millis() + second * 1000L;

@@ -53,7 +53,14 @@ final class UsageLedgerTest {
         applications.put(
                 name,
                 new ApplicationStatus(
-                        name, "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE));
+                        name,
+                        name,
+                        "http",
+                        TestRoutes.of(":80 a.test/"),
+                        List.of(endpoint),
+                        null,
+                        0,
+                        RolloutStatus.NONE));
     }
 
     private void observe() {

@@ -558,6 +558,7 @@ components:
         object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
         severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
         summary: {type: string, description: "A short sentence, such as `blog is down`"}
+        headline: {type: string, description: "The summary with the application's first domain in place of its name. Only in lists of the whole cluster"}
         condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
         endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
         message: {type: string, description: "What is wrong, beginning with the messages of the causes"}
@@ -584,7 +585,7 @@ components:
         revision: {type: string, description: The revision created by a configuration change}
         undo: {type: string, description: "While the change can be undone, the path to POST to, with the revision as If-Match"}
         object: {type: string}
-        label: {type: string, description: What people call the object}
+        label: {type: string, description: "What people call the object, such as the first domain that an application had at that time"}
         application: {type: string, description: The application that is affected}
         machine: {type: string, description: The machine that is affected}
         message: {type: string}

@@ -100,7 +100,7 @@ paths:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [secured, https, totals, problem-count, problems, matched, applications]
+                    required: [secured, https, totals, problem-count, problems, titles, matched, applications]
                     properties:
                       self: {type: string, description: The machine of the load balancer that answers}
                       secured: {type: boolean, description: Whether the cluster has a secret}
@@ -116,6 +116,12 @@ paths:
                               machines: {type: integer}
                       problem-count: {type: integer}
                       problems: {type: array, description: The first 20, items: {$ref: "#/components/schemas/Problem"}}
+                      titles:
+                        type: object
+                        description: >-
+                          What the console calls each application, by name: its first domain and path, or else its
+                          name. If several have the same title, the name follows in parentheses
+                        additionalProperties: {type: string}
                       matched: {type: integer, description: Number of applications that match the filter}
                       applications:
                         type: array
