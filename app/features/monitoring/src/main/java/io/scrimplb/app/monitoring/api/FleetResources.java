@@ -63,6 +63,7 @@ public final class FleetResources {
         resources.add(Readings.resource("problems", request -> some(FleetPart.PROBLEMS, request, problem -> true)));
         resources.add(Readings.resource("certificates", this::certificates));
         resources.add(Readings.resource("overview", this::overview));
+        resources.add(Readings.resource("titles", request -> overview.titles()));
         resources.add(Readings.resource("applications/{name}", this::application));
         resources.add(Readings.resource("log", this::log));
         resources.add(Readings.resource("events", this::events));

@@ -40,6 +40,8 @@ public final class Overview {
     private static final int URLS_OF_ONE = 100;
     private static final String PROBLEMS = "problems";
 
+    private record Titles(Map<String, String> titles) {}
+
     private final FleetView fleet;
     private final Supplier<ProxySpec> spec;
     private final Supplier<SharedConfig> shared;
@@ -96,7 +98,8 @@ public final class Overview {
                                 .count());
         answer.put("problem-count", problems.size());
         answer.set(PROBLEMS, Entries.write(problems.stream().limit(MAX_PROBLEMS)));
-        status.titles().forEach(answer.putObject("titles")::put);
+        answer.put(
+                "titles-version", Integer.toHexString(status.titles().toString().hashCode()));
         answer.put("matched", matched.size());
         ArrayNode rows = answer.putArray("applications");
         var access =
@@ -128,6 +131,11 @@ public final class Overview {
             answer.setAll(row);
             return answer;
         });
+    }
+
+    /** Returns the title of every application. A page has only their version, because there may be thousands. */
+    public ObjectNode titles() {
+        return Json.tree(new Titles(fleet.recentStatus().titles()));
     }
 
     private static Map<String, List<ProblemEntry>> byApplication(List<ProblemEntry> problems) {

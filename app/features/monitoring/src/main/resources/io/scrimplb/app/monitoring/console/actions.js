@@ -1,5 +1,4 @@
 // The dialogs in which an operator changes one thing.
-
 import { applicationPath, filePath, read, readDocument, readFile, send, withQuery } from './api.js';
 import { ask, change } from './changes.js';
 import { instanceName, isHttp } from './facts.js';

@@ -1,5 +1,4 @@
 // The list of applications, from which each can be edited, taken offline and removed.
-
 import { OfflineButton, remove } from './actions.js';
 import { Trend } from './charts.js';
 import { isHttp, Protection, stateOf, Target, unitOf } from './facts.js';

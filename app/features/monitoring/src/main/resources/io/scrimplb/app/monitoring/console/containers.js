@@ -1,5 +1,4 @@
 // The list from which a running container is picked.
-
 import { list } from './format.js';
 import { titleOf } from './titles.js';
 import { html } from './ui.js';

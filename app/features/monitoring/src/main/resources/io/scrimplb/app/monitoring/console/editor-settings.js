@@ -1,5 +1,4 @@
 // The fields of the editor for the everyday settings: who may use an application, its headers and its health check.
-
 import { applicationPath, find, read, readAccess, withQuery } from './api.js';
 import { ask } from './changes.js';
 import { PROTECTION } from './facts.js';

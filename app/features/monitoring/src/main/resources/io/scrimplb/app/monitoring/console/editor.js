@@ -1,5 +1,4 @@
 // The form that adds or changes an application, with the less common settings folded away.
-
 import { ApiError, send } from './api.js';
 import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';

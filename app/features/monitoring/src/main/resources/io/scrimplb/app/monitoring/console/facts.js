@@ -1,5 +1,4 @@
 // What the list and the page of an application both say about it.
-
 import { count, list, moment, plural, readable } from './format.js';
 import { headlineOf } from './titles.js';
 import { html, Icon } from './ui.js';

@@ -1,6 +1,5 @@
 // Where requests go: from the load balancers to the machines and their applications. It shows the ways, also while
 // nobody uses them.
-
 import { count, plural } from './format.js';
 import { byMachine, machineMark } from './machines.js';
 import { titleOf } from './titles.js';

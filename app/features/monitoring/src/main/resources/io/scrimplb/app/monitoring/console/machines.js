@@ -1,5 +1,4 @@
 // The machines of the cluster, and how one is added.
-
 import { drainMachine, enableMachine, revoke } from './actions.js';
 import { send } from './api.js';
 import { ago, count, moment, percent } from './format.js';

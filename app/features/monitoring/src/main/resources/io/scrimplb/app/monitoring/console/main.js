@@ -1,5 +1,4 @@
 // The frame of the console: who is logged in, the navigation, and which page the address names.
-
 import { forgetToken, keepToken, read, send, withQuery } from './api.js';
 import { ApplicationPage } from './application.js';
 import { PAGE_SIZE } from './applications.js';
@@ -41,6 +40,8 @@ import {
 /** @typedef {[section: string | null, title: string, page: (props: RouteProps) => View]} Destination */
 /** @typedef {Api.Session & { error?: Error }} Identity who is logged in, or else how to log in and what has failed */
 /** @typedef {{ token?: string, user?: string, password?: string }} Credentials */
+
+const TITLES_PAUSE = 3600e3; // ms; the overview tells when they change
 
 /** @type {Destination[]} */
 const NAVIGATION = [
@@ -148,10 +149,12 @@ function Console({ session, route, onLogOut }) {
         }
       : { limit: 1 };
   const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150), pace);
-  const site = overview.data;
+  const version = overview.data?.['titles-version'];
+  const naming = useResource(version ? 'titles' : null, TITLES_PAUSE, version);
+  useMemo(() => setTitles(naming.data?.titles ?? {}), [naming.data]);
+  const site = naming.data || naming.error ? overview.data : undefined;
   const lost = overview.error;
-  useMemo(() => site && setTitles(site), [site]);
-  const [, title] = pageOf(route.parts);
+  const [, title] = pageOf(route.parts); // now that the titles are set
   const state = site && headline(site, lost);
 
   useEffect(() => {

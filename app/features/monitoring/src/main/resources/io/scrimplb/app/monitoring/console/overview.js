@@ -1,5 +1,4 @@
 // The first page: whether all is well, what is wrong, and the applications.
-
 import { drainAt } from './actions.js';
 import { withQuery } from './api.js';
 import { Applications } from './applications.js';

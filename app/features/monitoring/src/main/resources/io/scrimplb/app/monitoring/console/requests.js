@@ -1,5 +1,4 @@
 // The last requests, and why a request goes where it goes.
-
 import { read, withQuery } from './api.js';
 import { capital, causeInWords, count, date, day, duration, exactClock, percent, readable } from './format.js';
 import { filterInWords } from './setting-words.js';

@@ -360,14 +360,14 @@ const FILTER_KEYS = { 'body-limit': 'body-bytes', 'client-certificate': 'auth.cl
 /**
  * What a filter does to a request. Nothing for one that the user has not set, and that does nothing.
  *
- * @param {{ name: string, effect: string }} filter
+ * @param {{ name?: string, effect?: string }} filter
  * @returns {[name: string, effect: string] | null}
  */
-export function filterInWords({ name, effect }) {
+export function filterInWords({ name = '', effect = '' }) {
   const [words] = WORDS[FILTER_KEYS[name] ?? name] ?? [];
   if (!words && effect === 'lets the request pass') return null;
   const text = effect
     .replace(/\b(\d+) bytes/, (_, amount) => size(amount))
-    .replace(/\bwhen\.([\w-]+)/, (_, part) => `its condition on ${part.replace('-', ' ')}`);
+    .replace(/\bwhen\.([\w-]+)/, 'its condition on $1');
   return [words ?? 'Load balancer', text];
 }

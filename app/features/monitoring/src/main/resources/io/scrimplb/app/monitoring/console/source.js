@@ -1,5 +1,4 @@
 // The page that edits an application as YAML. The load balancer checks the text while it is typed.
-
 import { applicationPath, filePath, read, readDocument, readFile } from './api.js';
 import { save, validate } from './changes.js';
 import { sentence, yaml } from './format.js';

@@ -1,11 +1,11 @@
-// What the console calls an application. The load balancer chooses these titles, and sends them with the overview.
+// What the console calls an application. The load balancer chooses these titles.
 
 /** @type {Map<string, string>} */
 let titles = new Map();
 
-/** @param {Api.Overview} site */
-export function setTitles(site) {
-  titles = new Map(Object.entries(site.titles));
+/** @param {Record<string, string>} byName */
+export function setTitles(byName) {
+  titles = new Map(Object.entries(byName));
 }
 
 /**

@@ -100,7 +100,7 @@ paths:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [secured, https, totals, problem-count, problems, titles, matched, applications]
+                    required: [secured, https, totals, problem-count, problems, titles-version, matched, applications]
                     properties:
                       self: {type: string, description: The machine of the load balancer that answers}
                       secured: {type: boolean, description: Whether the cluster has a secret}
@@ -116,17 +116,29 @@ paths:
                               machines: {type: integer}
                       problem-count: {type: integer}
                       problems: {type: array, description: The first 20, items: {$ref: "#/components/schemas/Problem"}}
-                      titles:
-                        type: object
-                        description: >-
-                          What the console calls each application, by name: its first domain and path, or else its
-                          name. If several have the same title, the name follows in parentheses
-                        additionalProperties: {type: string}
+                      titles-version: {type: string, description: "Changes whenever the answer of `/api/v1/titles` does"}
                       matched: {type: integer, description: Number of applications that match the filter}
                       applications:
                         type: array
                         description: Applications with errors come first, then those with warnings, then the rest by domain
                         items: {$ref: "#/components/schemas/ApplicationRow"}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/titles:
+    get:
+      summary: What the console calls each application
+      description: >-
+        A title is the first domain of an application, with its path if it has only a part of that domain. An
+        application without a domain has its name. If several have the same title, the name follows in parentheses.
+      responses:
+        "200":
+          description: The titles, by the names of the applications
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [titles]
+                properties:
+                  titles: {type: object, additionalProperties: {type: string}}
         default: {$ref: "#/components/responses/Error"}
 components:
   parameters:
