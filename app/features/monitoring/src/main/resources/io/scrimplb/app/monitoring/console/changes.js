@@ -2,6 +2,7 @@
 import { ApiError, documentPath, readDocument, refresh, relativePath, request, withQuery } from './api.js';
 import { PROTECTION } from './facts.js';
 import { list, sentence } from './format.js';
+import { titleOf } from './titles.js';
 import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState } from './ui.js';
 
 /** @import { Query } from './api.js' */
@@ -112,7 +113,7 @@ export async function save(steps, done) {
 
 /** @param {Api.LostProtection[number]} loss */
 function describeLoss({ application, protection }) {
-  return `${application} will lose its ${list(protection.map(kind => PROTECTION[kind].toLowerCase()))}.`;
+  return `${titleOf(application)} will lose its ${list(protection.map(kind => PROTECTION[kind].toLowerCase()))}.`;
 }
 
 /**
