@@ -83,7 +83,7 @@ class ConsoleSetupIT {
         podman.command("rm", "--force", "wiki");
         runContainer("intruder", "10.88.0.10");
         browser.click("#state");
-        browser.awaitText("main", "The container wiki (application wiki) does not exist");
+        browser.awaitText("main", "The container wiki (wiki.example.com) does not exist");
         var waiting = new FutureTask<>(() -> visit("anna:open sesame"));
         new Thread(waiting).start();
         runContainer("wiki", "10.88.0.12");

@@ -125,7 +125,7 @@ class ConsoleIT {
         browser.awaitText(".banner", "gone");
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
-        browser.awaitText("#headline", problem.path("summary").asText());
+        browser.awaitText("#headline", "gone.test is down");
         browser.press("Details");
         assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\\W+", -1))
                 .containsSubsequence(problem.path("message")
@@ -228,7 +228,7 @@ class ConsoleIT {
         cluster.send("PATCH", "config/static-backends/weighted", "{\"weight\":7}");
 
         Browser.until("the weight is listed", () -> refreshed("#settings").contains("Weight of"));
-        assertThat(browser.text("#settings")).containsPattern("weight of \\S+\\s+7");
+        assertThat(browser.text("#settings")).containsPattern("Weight of \\S+\\s+7");
     }
 
     @Test
@@ -331,7 +331,7 @@ class ConsoleIT {
         Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
 
         browser.press("Remove\u2026");
-        browser.press("Remove moved");
+        browser.press("Remove www.test (moved)");
         Browser.until("it is served again", () -> served("www").startsWith("HTTP/1.1 200"));
     }
 

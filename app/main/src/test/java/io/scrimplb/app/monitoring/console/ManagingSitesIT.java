@@ -376,7 +376,7 @@ class ManagingSitesIT {
         browser.type("[name=listenPort]", Integer.toString(RefusingAddress.portForLater()));
 
         browser.press("Save");
-        browser.awaitText("dialog", "Delete the password of raw?");
+        browser.awaitText("dialog", "Delete the password of raw.test?");
         browser.press("Cancel");
         assertThat(machine.send("GET", "config/static-backends/raw", "")).contains("anna");
 

@@ -151,12 +151,16 @@ class OneMachineConsoleIT {
             Files.writeString(file, DRIVE.formatted(machine.application(), httpsPort));
             browser.awaitText("#events", "drive.test has appeared");
 
-            for (String page : List.of("", "machines", "requests?application=cloud", "apps/cloud/edit")) {
+            for (String page : List.of("", "machines", "requests?application=cloud")) {
                 browser.open(machine.url() + "#/" + page);
                 browser.awaitText("main", "drive.test");
-                assertThat(browser.text("main").replace("cloud.yaml", "")).doesNotContain("cloud");
+                assertThat(browser.text("main")).doesNotContain("cloud");
             }
-            assertThat(browser.run("return document.title")).asString().startsWith("drive.test");
+            browser.open(machine.url() + "#/apps/cloud/edit");
+            browser.awaitText("h1", "Edit drive.test");
+            Browser.until(
+                    "the tab has the domain",
+                    () -> String.valueOf(browser.run("return document.title")).startsWith("drive.test"));
             browser.type("[name=domains]", "www.test, drive.test, a.test");
             browser.press("Save");
             browser.awaitText(".hero h1", "www.test");
