@@ -32,7 +32,7 @@ class OneMachineConsoleIT {
             listen-port: %d
             password: "anna:$2b$10$MHwuKJ1bV8E0yRr3Xc0uNeQ0W0G3v6m2rN4o7bqk9T1sYx5dLzA2S"
             body-bytes: 512m
-            error-pages: {502: "<h1>Back soon</h1>"}
+            error-pages: {502: "<h1>Back\\nsoon</h1>"}
             hsts: {max-age: 365d}
             rate-limit: {requests: 100}
             filters:

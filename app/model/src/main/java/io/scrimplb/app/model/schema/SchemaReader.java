@@ -247,7 +247,7 @@ public final class SchemaReader {
                 effective.add(new EffectiveValue(
                         name,
                         readable
-                                ? shown((ScalarType<?>) type.value(), ((Scalar) entry.value()).text())
+                                ? shown((ScalarType<?>) type.value(), onOneLine((Scalar) entry.value()))
                                 : QuotedText.MASK,
                         entry.value().origin(),
                         read.toString().hashCode()));
@@ -256,6 +256,10 @@ public final class SchemaReader {
         return converted.size() == mapping.entries().size()
                 ? Optional.of(Collections.unmodifiableMap(converted))
                 : Optional.empty();
+    }
+
+    private static String onOneLine(Scalar scalar) {
+        return scalar.text().strip().replaceAll("\\s+", " ");
     }
 
     private Optional<?> scalar(ScalarType<?> type, ConfigNode node, String path) {

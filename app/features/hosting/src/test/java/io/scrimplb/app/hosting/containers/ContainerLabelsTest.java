@@ -224,6 +224,7 @@ final class ContainerLabelsTest {
             Host(`a.test`)                                                   ; [a.test] [/]
             Host(`a.test`, `b.test`)                                         ; [a.test, b.test] [/]
             Host("a.test") || Host(`b.test`)                                 ; [a.test, b.test] [/]
+            Host(`www.test`) || Host(`a.test`)                               ; [www.test, a.test] [/]
             PathPrefix(`/api`) && Host(`a.test`)                             ; [a.test] [/api]
             (Host(`a.test`) || Host(`b.test`)) && (PathPrefix(`/x`) || PathPrefix(`/y`)) ; [a.test, b.test] [/x, /y]
             PathPrefix(`/api`)                                               ; [] [/api]

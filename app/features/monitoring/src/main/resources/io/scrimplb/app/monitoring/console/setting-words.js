@@ -74,7 +74,7 @@ const partOfRequest = value => value.replace(/^client$/, "client's address").rep
 function pageExcerpt(value) {
   const text = value
     .replace(/… \(\d+ characters.*/, '')
-    .replace(/<(style|script)\b.*?(<\/\1>|$)|<[^>]*(>|$)|\\[nrt]|\\u000[9ad]/gi, ' ')
+    .replace(/<(style|script)\b.*?(<\/\1>|$)|<[^>]*(>|$)/gi, ' ')
     .replace(/\s+/g, ' ')
     .trim();
   if (!text) return 'your own page';
