@@ -4,6 +4,7 @@ import { filePath, readDefinition, readDocument } from './api.js';
 import { save } from './changes.js';
 import { load, plan } from './editor-plan.js';
 import { ACCESS_KEYS, domainsOf, isDocument, isRemote, pathsOf } from './settings.js';
+import { titleOf } from './titles.js';
 
 /** @import { Step } from './changes.js' */
 /** @import { Start } from './editor-plan.js' */
@@ -73,7 +74,7 @@ async function sharingSteps({ values, document, file }) {
   const emptied = Object.fromEntries(settings.map(([key]) => [key, null]));
   // Two lists of users are an error, so the document replaces the definition's list while both exist.
   const replace = ACCESS_KEYS.filter(key => key in emptied);
-  const comment = `Prepare the move of ${name}`;
+  const comment = `Prepare the move of ${titleOf(name)}`;
   return [
     { document: override, body: { ...Object.fromEntries(settings), replace }, revision, comment },
     isDocument(values)
@@ -114,7 +115,9 @@ function machineKeys({ place, target }, keys = {}) {
 export async function prepareMove(values, start, hashes, session) {
   const { name, place } = values;
   if ((await readDefinition(name)).keys['backend-tls']?.ca)
-    throw new Error(`${name} has a CA file, which the console cannot move. Copy it and the application file yourself.`);
+    throw new Error(
+      `${titleOf(name)} has a CA file, which the console cannot move. Copy it and the application file yourself.`,
+    );
   const edits = await plan(beforeMove(values, start), start, false, hashes);
   if (edits.length) await save(edits, 'The settings were saved');
   const isOurs = start.values.place !== 'elsewhere';
@@ -126,7 +129,7 @@ export async function prepareMove(values, start, hashes, session) {
   if (!isRemote(values)) {
     const settings = { ...keys, container: place === 'container' ? values.container : undefined };
     const body = { application: `${name}=${values.target.trim()}`, settings };
-    await save([{ method: 'POST', path: 'local-applications', body }], `${name} was added to this machine`);
+    await save([{ method: 'POST', path: 'local-applications', body }], `${titleOf(name)} was added to this machine`);
   }
   const ours = session.owner ? { path: filePath(name) } : { document: `static-backends/${name}` };
   return { keys, former: { ...former, removal: isOurs ? { method: 'DELETE', ...ours } : undefined } };
