@@ -39,6 +39,7 @@ check_console_tasks() {
   check_self_signed_target
   check_copying_password
   check_taking_offline
+  check_undoing
   check_adding_machine
   check_moving_site
   check_upgrading_machine
@@ -169,6 +170,37 @@ check_taking_offline() {
   browse press 'Put online'
   await "the site that is online again" site_answers '203.0.113.1 200' nas.example.com --user anna:secret
   say "a site is taken offline, and put online again"
+}
+
+check_undoing() {
+  local cloud=(cloud.example.com --cacert "$work/cloud.example.com.crt")
+  choose_in_row cloud.example.com Edit
+  browse click '[name=login][value=none]'
+  browse press Save
+  await "the site without a password" site_answers 'Hello 200' "${cloud[@]}"
+  undo_from_events 'changed in the console: password removed'
+  quietly site_answers 401 "${cloud[@]}"
+  despite_stranger cloud.example.com remove_cloud_and_undo
+  quietly site_answers 'Hello 200' "${cloud[@]}" --user anna:secret
+  say "the removal of a password is undone, and so is the removal of a site"
+}
+
+remove_cloud_and_undo() {
+  choose_in_row cloud.example.com Remove
+  await "the question" shows dialog 'Remove cloud.example.com?'
+  browse press 'Remove cloud.example.com'
+  await "the removal" shows '#notice' 'cloud.example.com was removed'
+  await "the closed site" site_answers 503 cloud.example.com --user anna:secret --insecure
+  undo_from_events 'removed in the console'
+}
+
+# undo_from_events TEXT: undoes the change to cloud.example.com whose event has this text.
+undo_from_events() {
+  browse click 'nav [href="#/events"]'
+  browse press "Undo: cloud.example.com $1"
+  await "the question" shows dialog 'Undo this change?'
+  browse press Undo
+  await "the undo" shows '#notice' 'The change was undone'
 }
 
 check_adding_machine() {
