@@ -21,7 +21,7 @@ const ofEndpoint = (application, endpoint, values) => ({
 });
 
 /** @param {string} state */
-const verb = state => (state === 'disabled' ? 'Disable' : 'Drain');
+const participle = state => (state === 'disabled' ? 'disabled' : 'drained');
 
 const PAUSES = [
   ['draining', 'Briefly: health checks continue (drain)'],
@@ -47,7 +47,8 @@ export function drain(application, endpoint) {
       If no instance is left, clients get 503.`,
     step: ({ state }) => ({
       ...ofEndpoint(application, endpoint, { state }),
-      comment: `${verb(state)} ${instanceName(endpoint)} for ${titleOf(application)}`,
+      comment: `${instanceName(endpoint)} ${participle(state)}`,
+      done: `${instanceName(endpoint)} was taken out of service`,
     }),
   });
 }
@@ -82,7 +83,8 @@ export const enable = reading(async (/** @type {string} */ application, /** @typ
     action: 'Put back',
     step: () => ({
       ...ofEndpoint(application, endpoint, { state: null }),
-      comment: `Put ${instanceName(endpoint)} back for ${titleOf(application)}`,
+      comment: `${instanceName(endpoint)} put back`,
+      done: `${instanceName(endpoint)} is back in service`,
     }),
   });
 });
@@ -100,7 +102,8 @@ export function weigh(application, endpoint) {
     action: 'Set weight',
     step: ({ weight }) => ({
       ...ofEndpoint(application, endpoint, { weight: Number(weight) }),
-      comment: `Weight ${weight} for ${instanceName(endpoint)} of ${titleOf(application)}`,
+      comment: `weight of ${instanceName(endpoint)} set to ${weight}`,
+      done: `${instanceName(endpoint)} now has the weight ${weight}`,
     }),
   });
 }
@@ -123,7 +126,8 @@ export function drainMachine(machine, problems) {
       document: `members/${machine.host}`,
       method: 'PUT',
       body: { state },
-      comment: `${verb(state)} ${machine.name}`,
+      comment: participle(state),
+      done: `${machine.name} was taken out of service`,
     }),
   });
 }
@@ -133,7 +137,12 @@ export function enableMachine(machine) {
   change({
     title: `Put ${machine.name} back into service?`,
     action: 'Put back',
-    step: () => ({ document: `members/${machine.host}`, method: 'DELETE', comment: `Put ${machine.name} back` }),
+    step: () => ({
+      document: `members/${machine.host}`,
+      method: 'DELETE',
+      comment: 'put back',
+      done: `${machine.name} is back in service`,
+    }),
   });
 }
 
@@ -160,7 +169,8 @@ export const balance = reading(async (/** @type {string} */ application) => {
     step: ({ policy }) => ({
       document,
       body: { balance: policy === 'own' ? null : policy },
-      comment: `Balancing of ${titleOf(application)}: ${policy}`,
+      comment: policy === 'own' ? 'balancing reset' : `balancing set to ${policy}`,
+      done: 'The balancing was changed',
     }),
   });
 });
@@ -188,7 +198,8 @@ function takeOffline(application, wording) {
     ...wording,
     step: ({ message, minutes }) => ({
       document: `applications/${application.name}`,
-      comment: `Take ${titleOf(application)} offline`,
+      comment: 'taken offline',
+      done: `${titleOf(application)} is offline`,
       body: {
         maintenance: {
           message,
@@ -207,7 +218,8 @@ function putOnline(application) {
     step: () => ({
       document: `applications/${application.name}`,
       body: { maintenance: null },
-      comment: `Put ${titleOf(application)} online`,
+      comment: 'put online',
+      done: `${titleOf(application)} is back online`,
     }),
   });
 }
@@ -275,16 +287,15 @@ export const DECISIONS = {
  */
 export function decideVersion(application, version, decision) {
   const [action, text] = DECISIONS[decision];
-  const comment = `${action} ${version || 'the one without a version'} of ${titleOf(application)}`;
   change({
-    title: `${comment}?`,
+    title: `${action} ${version || 'the one without a version'} of ${titleOf(application)}?`,
     text,
     action,
     step: () => ({
       method: 'POST',
       path: `${applicationPath(application)}/${decision}`,
       query: { version: [version] },
-      comment,
+      done: 'The decision was saved',
     }),
   });
 }

@@ -45,7 +45,7 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
 /**
  * @template Values
  * @typedef {object} OneStep
- * @property {(values: Values) => Step & { done?: string }} step makes the step, with the sentence for its success
+ * @property {(values: Values) => Step & { done: string }} step makes the step, with the sentence for its success
  * @property {() => void} [onDone] is called after the change
  */
 
@@ -81,7 +81,8 @@ async function inSafeOrder(steps) {
  */
 function remarksOf({ notes, missing, message }) {
   if (notes) return notes;
-  return message && (!missing || Object.keys(missing).length > 0) ? [message] : [];
+  const isSavedEverywhere = missing ? Object.keys(missing).length === 0 : message === 'saved';
+  return message && !isSavedEverywhere ? [message] : [];
 }
 
 /**
@@ -161,7 +162,7 @@ export function change({ step, onDone, ...form }) {
       async act(values) {
         const wanted = { revision, ...step(values) };
         try {
-          await save([wanted], wanted.done ?? `${wanted.comment}: done`);
+          await save([wanted], wanted.done);
         } catch (error) {
           if (!(error instanceof ApiError) || error.status !== 412) throw error;
           revision = await readRevision();

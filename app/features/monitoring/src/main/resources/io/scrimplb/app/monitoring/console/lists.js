@@ -64,7 +64,7 @@ function turnOnHttps(title) {
     fields: field => html`
       <${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`,
     action: title,
-    step: ({ email }) => ({ ...acmeStep(email), comment: title }),
+    step: ({ email }) => ({ ...acmeStep(email), comment: 'turned on', done: 'Automatic certificates are on' }),
   });
 }
 
