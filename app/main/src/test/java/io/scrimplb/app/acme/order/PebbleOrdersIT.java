@@ -153,7 +153,7 @@ class PebbleOrdersIT {
                 assertThat(hopeless.problems("nobody.test"))
                         .singleElement()
                         .asString()
-                        .contains("the CA says ")
+                        .containsSubsequence("check the spelling", "the CA says ")
                         .contains("tried again at ")
                         .doesNotContain("\n");
             });

@@ -204,8 +204,10 @@ final class DomainValidation {
         Status status = authorization.waitForCompletion(LONGEST);
         if (status != Status.VALID) {
             challenge.fetch();
-            throw OrderFailure.authority(
-                    challenge.getError().map(OrderFailure::text).orElse("the authorization is " + status));
+            throw OrderFailure.authority(challenge
+                    .getError()
+                    .map(challenge instanceof Dns01Challenge ? OrderFailure::text : OrderFailure::textOfFailedVisit)
+                    .orElse("the authorization is " + status));
         }
     }
 }

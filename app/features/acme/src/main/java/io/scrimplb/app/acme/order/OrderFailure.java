@@ -29,6 +29,7 @@ final class OrderFailure extends Exception {
     private static final Duration RATE_LIMITED = Duration.ofHours(1);
 
     private static final String INTERNAL_ERROR = "serverInternal";
+    private static final String REJECTED_NAME = "rejectedIdentifier";
     private static final String NO_ACCOUNT = "accountDoesNotExist";
 
     /**
@@ -93,7 +94,9 @@ final class OrderFailure extends Exception {
                     .forAllHosts();
         }
         if (fault instanceof AcmeServerException refused) {
-            OrderFailure failure = authority(text(refused.getProblem()));
+            String meaning =
+                    isOf(refused, REJECTED_NAME) ? "the CA does not accept this name, so check the spelling; " : "";
+            OrderFailure failure = authority(meaning + text(refused.getProblem()));
             // After a serverInternal error (RFC 8555, 6.7), pause the orders for all hosts, because the CA may be
             // overloaded.
             return isOf(refused, INTERNAL_ERROR) ? failure.forAllHosts() : failure;
@@ -168,19 +171,36 @@ final class OrderFailure extends Exception {
 
     private static boolean isOf(Exception fault, String type) {
         return fault instanceof AcmeServerException refused
-                && refused.getProblem().getType().toString().endsWith(":" + type);
+                && typeOf(refused.getProblem()).equals(type);
     }
 
     /** Formats a problem document (RFC 7807), including its per-host subproblems (RFC 8555, 6.7.1). */
     static String text(Problem problem) {
-        String type = problem.getType().toString();
         StringBuilder text = new StringBuilder("the CA says ")
-                .append(type.substring(type.lastIndexOf(':') + 1))
+                .append(typeOf(problem))
                 .append(problem.getDetail().map(detail -> ": " + detail).orElse(""));
         for (Problem part : problem.getSubProblems()) {
             text.append("; ").append(part.getDetail().orElse(part.getType().toString()));
         }
         return text.toString();
+    }
+
+    /** Like {@link #text}, but first says in plain words why the CA could not reach us at a name (RFC 8555, 6.7). */
+    static String textOfFailedVisit(Problem problem) {
+        String meaning = switch (typeOf(problem)) {
+            case "dns" -> "the CA finds no address for this name, so check the spelling and the DNS record; ";
+            case "connection" ->
+                "the CA cannot connect, so check the spelling of the name, its DNS record, and that ports 80 and 443 are open; ";
+            case "unauthorized", "incorrectResponse" ->
+                "the CA may have reached another server, so check the spelling of the name and its DNS record; ";
+            default -> "";
+        };
+        return meaning + text(problem);
+    }
+
+    private static String typeOf(Problem problem) {
+        String type = problem.getType().toString();
+        return type.substring(type.lastIndexOf(':') + 1);
     }
 
     /** Returns untrusted text as one line that fits into a reason. */

@@ -178,7 +178,8 @@ final class PreflightCheck implements HostProbe {
      */
     static Optional<String> objection(String host, Collection<InetAddress> resolved, Set<InetAddress> own) {
         if (resolved.isEmpty()) {
-            return Optional.of(host + " has no address in DNS");
+            return Optional.of(host
+                    + " has no address in DNS; check the spelling, or add a record that points to the load balancer");
         }
         return resolved.stream()
                 .filter(address -> isForeign(address, own))

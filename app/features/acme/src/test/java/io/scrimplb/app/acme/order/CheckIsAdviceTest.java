@@ -41,7 +41,7 @@ class CheckIsAdviceTest {
     enum Negative {
         FOREIGN_ADDRESS(Finding.WRONG, AcmeConfig.Challenge.AUTO, "not one of the load balancers"),
         FOREIGN_ADDRESS_WITH_ALPN(Finding.WRONG, AcmeConfig.Challenge.TLS_ALPN_01, "not one of the load balancers"),
-        NO_ADDRESS(Finding.UNRESOLVABLE, AcmeConfig.Challenge.AUTO, "has no address in DNS"),
+        NO_ADDRESS(Finding.UNRESOLVABLE, AcmeConfig.Challenge.AUTO, "has no address in DNS; check the spelling"),
         OLD_IPV6_ADDRESS(
                 new Finding(Outcome.OURS, "", List.of(OWN, "2001:db8::9")),
                 AcmeConfig.Challenge.AUTO,

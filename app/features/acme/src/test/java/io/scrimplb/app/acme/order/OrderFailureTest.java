@@ -54,4 +54,11 @@ class OrderFailureTest {
         assertThat(OrderFailure.worthANewOrder(new AcmeServerException(problem("accountDoesNotExist"))))
                 .isFalse();
     }
+
+    @Test
+    void aNameThatTheCaRejectsIsExplainedBeforeTheCaIsQuoted() throws Exception {
+        assertThat(OrderFailure.of(new AcmeServerException(problem("rejectedIdentifier")), Instant.EPOCH)
+                        .reason())
+                .containsSubsequence("check the spelling", "the CA says rejectedIdentifier");
+    }
 }
