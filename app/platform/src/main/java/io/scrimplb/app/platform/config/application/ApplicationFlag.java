@@ -57,6 +57,9 @@ public record ApplicationFlag(
     private static final Pattern BARE_WORD = Pattern.compile(
             "[^=]*=(?!localhost(?:[,/@]|$))(?<path>(?<word>(?=[^,/@]*\\p{L})[^.:,/@]+)(?:/[^,@]*)?)(?:[,@].*)?");
 
+    /** Matches a word such as {@code 3ooo}, which is refused as a port. */
+    private static final Pattern MISTYPED_PORT = Pattern.compile("[0-9].{1,4}");
+
     public ApplicationFlag {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
@@ -117,6 +120,9 @@ public record ApplicationFlag(
     public static ApplicationFlag parseChange(String text) {
         refuseLateTarget(text);
         Matcher bare = BARE_WORD.matcher(text);
+        if (bare.matches() && MISTYPED_PORT.matcher(bare.group("word")).matches()) {
+            return parse(text, true);
+        }
         if (bare.matches()) {
             throw new IllegalArgumentException(UntrustedText.printable(
                     ("%1$s is ambiguous; write ./%1$s for a directory, %2$s:PORT for a host, or PORT with --container %2$s"

@@ -127,4 +127,11 @@ class ApplicationFlagTest {
                 .containsExactly(host);
         assertThat(ApplicationFlag.parseChange("a=" + written + "/b").routes()).containsExactly(host + "/b");
     }
+
+    @Test
+    void aMistypedPortIsCalledAPort() {
+        assertThatThrownBy(() -> ApplicationFlag.parseChange("blog=3ooo,blog.example.com"))
+                .hasMessage("must be a port from 1 to 65535, not \"3ooo\"");
+        assertThatThrownBy(() -> ApplicationFlag.parseChange("blog=2024-site")).hasMessageContaining("./2024-site");
+    }
 }
