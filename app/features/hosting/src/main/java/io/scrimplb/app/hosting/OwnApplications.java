@@ -1,11 +1,18 @@
 package io.scrimplb.app.hosting;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
 import io.scrimplb.app.hosting.announce.LastChanges;
 import io.scrimplb.app.hosting.api.LocalApplicationResources;
+import io.scrimplb.app.hosting.catalogue.HostingProblem;
+import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.cluster.RefusalReports;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
@@ -17,6 +24,9 @@ import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.ClusterMembership;
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -26,6 +36,7 @@ import io.scrimplb.membership.TunnelMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Lets a load balancer host applications on its own machine, as a backend does. Thread-safe.
@@ -128,6 +139,32 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public void open(FeatureContext context) {
         context.addListener(this);
+        context.addProblems(() -> hosted.containers()
+                .flatMap(ContainerWatcher::ownContainer)
+                .map(own -> unpublishedPorts(own.networking(), control.status()))
+                .orElse(List.of()));
+    }
+
+    /**
+     * Reports the applications at whose ports the host refuses clients. A container that publishes no port for clients
+     * is reached in another way, such as through a tunnel or at its own address in the LAN.
+     */
+    private static List<Problem> unpublishedPorts(Container.Networking own, ControlStatus status) {
+        Predicate<ListenPort> isPublished =
+                port -> !own.bindingsOf(port.number(), port.udp()).isEmpty();
+        if (status.listeners().stream().map(ListenerStatus::port).noneMatch(isPublished)) {
+            return List.of();
+        }
+        return status.registry().applications().stream()
+                .flatMap(application -> application.routes().stream()
+                        .map(ListenPort::of)
+                        .distinct()
+                        .filter(isPublished.negate())
+                        .map(port -> HostingProblem.PORT_NOT_PUBLISHED.about(
+                                application.name(),
+                                arg("port", port),
+                                arg("advice", Installation.portAdvice(port.number(), port.udp())))))
+                .toList();
     }
 
     /**

@@ -113,8 +113,14 @@ public enum Installation {
                 + (this == PACKAGE ? ", which must not be in a home directory" : "");
     }
 
+    /** Says how to publish a port of this process's container at the same port of the host. */
+    public static String portAdvice(int port, boolean udp) {
+        String mapping = port + ":" + port + (udp ? "/udp" : "");
+        return CONTAINER.isPresent() ? "add '-p " + mapping + "' to 'docker run'" : overrideAdvice("ports", mapping);
+    }
+
     /** Says how to add an item to a list of the Compose service, such as {@code ports}. */
-    public static String overrideAdvice(String key, String item) {
+    private static String overrideAdvice(String key, String item) {
         return "add '" + key + ": [\"" + item
                 + "\"]' to the service lb in compose.override.yaml, and run 'docker compose up -d'";
     }

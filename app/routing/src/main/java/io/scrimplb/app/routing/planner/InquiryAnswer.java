@@ -254,8 +254,8 @@ public final class InquiryAnswer {
             notes.add("clients get 503 until the container " + wanted.endpointName() + " is running and healthy");
         }
         if (ContainerBridges.IS_BRIDGED && port.number() != 80 && port.number() != 443) {
-            String mapping = port.number() + ":" + port.number() + (port.udp() ? "/udp" : "");
-            notes.add("the container must publish this port: " + Installation.overrideAdvice("ports", mapping));
+            notes.add("unless the container publishes this port already, "
+                    + Installation.portAdvice(port.number(), port.udp()));
         }
         openPathNote(own).ifPresent(notes::add);
         notes.addAll(plan.localHttpsNotes(Set.of(name)));

@@ -153,6 +153,11 @@ public enum HostingProblem implements ProblemCode {
             "The container {container} (application {application}) is not listening on {addresses}.",
             "If the container has finished starting, make the application listen on 0.0.0.0:{port}, or"
                     + " correct its 'port' or the label scrimp.port.")),
+    PORT_NOT_PUBLISHED(error(
+            Subject.APPLICATION,
+            "Clients cannot reach {name}",
+            "The container of Scrimp LB on {machine} does not publish port {port}.",
+            "To publish it, {advice}.")),
     CONTAINER_LABEL_INVALID(error(
             "docker",
             "A container on {machine} is not served",
@@ -192,6 +197,20 @@ public enum HostingProblem implements ProblemCode {
             settingHint("Replace the words in capitals, so that these filters admit the clients of either entry point."
                     + " Name your LAN's own network, such as 192.168.1.0/24, and none that includes the containers."
                     + " Also copy the entry points' other filters, such as headers. "))),
+    CONTAINER_RULE_MISSING(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The {containers} cannot be served, because a router has no rule, and Scrimp LB cannot read Traefik's defaultRule.",
+            settingHint(
+                    "Replace example.com with your domain. With the label traefik.enable=true, that gives {domains}."
+                            + " For another domain, add the label traefik.http.routers.NAME.rule instead. "))),
+    CONTAINER_NOT_ENABLED(
+            error(
+                    "docker",
+                    "A container on {machine} was refused",
+                    "The {containers} cannot be served, because a router has no rule.",
+                    "With the label traefik.enable=true, docker.default-domain gives {domains}."
+                            + " For another domain, add the label traefik.http.routers.NAME.rule instead. Then recreate the container.")),
     CONTAINER_UNCONFIRMED(error(
             "docker",
             "A container on {machine} is waiting for confirmation",

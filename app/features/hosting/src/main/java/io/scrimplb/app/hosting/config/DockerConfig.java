@@ -97,8 +97,12 @@ public record DockerConfig(
 
     /** Returns the default domain of an application, if a pattern is configured. */
     public Optional<String> domainOf(String application) {
-        String label = application.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
-        return defaultDomain.map(pattern -> pattern.replace("{name}", label));
+        return defaultDomain.map(pattern -> domainOf(pattern, application));
+    }
+
+    /** Returns the domain that a pattern for {@link #defaultDomain} gives to an application. */
+    public static String domainOf(String pattern, String application) {
+        return pattern.replace("{name}", application.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-"));
     }
 
     /** Returns the settings, or empty if container discovery is disabled. */

@@ -131,6 +131,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile UnconfirmedRoutes unconfirmedRoutes = UnconfirmedRoutes.NONE;
     private volatile List<Container> containers = List.of();
+    private volatile Optional<Container> own = Optional.empty();
     private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
     private volatile Set<ContainerTarget> startingTargets = Set.of();
 
@@ -232,6 +233,11 @@ public final class ContainerWatcher implements AutoCloseable {
         return containers.stream()
                 .filter(container -> !networks.isOwn(container))
                 .toList();
+    }
+
+    /** Returns the container whose network this process uses; empty with the host's network. Does not block. */
+    public Optional<Container> ownContainer() {
+        return own;
     }
 
     /** Returns the names of the containers to which this process has no network route. */
@@ -567,6 +573,7 @@ public final class ContainerWatcher implements AutoCloseable {
         byApplication = result.containers();
         unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
+        own = containers.stream().filter(networks()::isOwn).findFirst();
         targetAddresses = table.targetAddresses();
         startingTargets = table.startingTargets(clock.instant());
         List<?> next = List.of(result.applications(), problems, targetAddresses, startingTargets);

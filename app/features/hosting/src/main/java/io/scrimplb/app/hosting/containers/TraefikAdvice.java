@@ -46,6 +46,11 @@ final class TraefikAdvice {
     static final Pattern PUBLIC_LABEL = Pattern.compile(
             "(?i)traefik\\.((public|external|exposed?)=true|(constraint[\\w-]*|tags?)=((traefik|proxy)-)?(public|external))");
 
+    private static final String EXAMPLE_DEFAULT_DOMAIN = "{name}.example.com";
+
+    /** That many domains of 40 characters leave half of a backend's report for the rest of the problem. */
+    private static final int MAX_LISTED_DOMAINS = 12;
+
     private static final String CHOICE = "CHOICE";
     private static final String PASSWORD = "{'users': {'NAME': 'HASH'}}";
     private static final String CHOICES =
@@ -70,6 +75,9 @@ final class TraefikAdvice {
         if (problem.is(HostingProblem.CONTAINER_ENTRY_POINT_UNKNOWN)) {
             return problem.withArgument("advice", unknownEntryPoints()).withArgument("choices", CHOICES);
         }
+        if (problem.is(HostingProblem.CONTAINER_RULE_MISSING)) {
+            return withDefaultDomains(problem);
+        }
         if (!problem.is(HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED)) {
             return problem;
         }
@@ -85,6 +93,25 @@ final class TraefikAdvice {
                 arg("file", problem.argument("file")),
                 arg("advice", mapping(name, TextNode.valueOf(CHOICE).toString())),
                 arg("choices", CHOICES));
+    }
+
+    /** Names the default domains of the containers without a rule, because they may differ from Traefik's. */
+    private Problem withDefaultDomains(Problem problem) {
+        String pattern = config.defaultDomain().orElse(EXAMPLE_DEFAULT_DOMAIN);
+        List<String> domains = containers.stream()
+                .filter(neighbour -> neighbour.labels().problems().stream()
+                        .anyMatch(refusal -> refusal.is(HostingProblem.CONTAINER_RULE_MISSING)))
+                .map(neighbour -> DockerConfig.domainOf(pattern, ContainerLabels.name(neighbour.container())))
+                .distinct()
+                .sorted()
+                .toList();
+        String listed = Problem.listed(domains, MAX_LISTED_DOMAINS);
+        if (config.defaultDomain().isPresent()) {
+            return HostingProblem.CONTAINER_NOT_ENABLED.of(
+                    arg("containers", problem.argument("containers")), arg("domains", listed));
+        }
+        return problem.withArgument("advice", json("'docker': {'default-domain': '" + pattern + "'}"))
+                .withArgument("domains", listed);
     }
 
     /** Returns an empty string if the labels do not tell what the middleware does. */
@@ -121,7 +148,7 @@ final class TraefikAdvice {
             case "redirectregex", "redirectscheme" ->
                 davRedirect(name, options)
                         .orElseGet(
-                                () -> template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
+                                () -> template(name, "'when': {'exact-paths': 'PATH'}, 'respond': {'location': 'URL'}")
                                         + " If it only redirects to HTTPS, write []. To redirect a whole domain, such as www, write [], take it out of the rule, and run 'scrimp add www=DOMAIN --redirect URL'.");
             case "replacepath", "replacepathregex" ->
                 davRedirect(name, options)

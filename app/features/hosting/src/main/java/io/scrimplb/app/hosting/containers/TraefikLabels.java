@@ -171,6 +171,9 @@ final class TraefikLabels {
     /** What {@code docker.entrypoints} lacks. */
     private final List<Problem> entryPointProblems = new ArrayList<>();
 
+    /** Whether a router has neither a rule nor a default domain. */
+    private boolean lacksRule;
+
     /** The names of the routers whose rules cannot become routes. */
     private final List<String> unsupportedRules = new ArrayList<>();
 
@@ -283,6 +286,13 @@ final class TraefikLabels {
     /** Returns the settings that {@link #translate} has missed, for {@link TraefikAdvice} to complete. */
     private List<Problem> missingSettings() {
         List<Problem> problems = new ArrayList<>(entryPointProblems);
+        if (lacksRule) {
+            problems.add(HostingProblem.CONTAINER_RULE_MISSING.of(
+                    arg("containers", ContainerRefusals.nameOf(container)),
+                    arg("file", Installation.CURRENT.configurationFile()),
+                    arg("advice", ""),
+                    arg("domains", "")));
+        }
         unmapped.forEach((middleware, reason) -> problems.add(HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
                 arg("containers", ContainerRefusals.nameOf(container)),
                 arg("file", Installation.CURRENT.configurationFile()),
@@ -555,7 +565,7 @@ final class TraefikLabels {
                         other -> router.yieldsTo(other) || redirectsTo(router, other) || isAlsoPublic(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
         unsupportedRules.forEach(name -> refuseRule(name, config));
-        if (routers.isEmpty() && refusals.isEmpty()) {
+        if (routers.isEmpty() && refusals.isEmpty() && !lacksRule) {
             if (unserved.isEmpty()) {
                 refusals.add("its routers only redirect to https");
             } else {
@@ -671,8 +681,7 @@ final class TraefikLabels {
             return Optional.empty();
         }
         if (written == null) {
-            refusals.add("it has no label traefik.http.routers." + UntrustedText.printable(name)
-                    + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
+            lacksRule = true;
         } else if (rule.isEmpty()) {
             unsupportedRules.add(name);
         }

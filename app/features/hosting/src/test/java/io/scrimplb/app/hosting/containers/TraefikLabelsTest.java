@@ -43,13 +43,17 @@ final class TraefikLabelsTest {
     Path state;
 
     private static ContainerTable table(TraefikConfirmation confirmation) {
+        return table(confirmation, Optional.of("{name}.test"));
+    }
+
+    private static ContainerTable table(TraefikConfirmation confirmation, Optional<String> defaultDomain) {
         return new ContainerTable(
                 new DockerConfig(
                         true,
                         Optional.empty(),
                         Set.of(DockerConfig.Labels.TRAEFIK),
                         false,
-                        Optional.of("{name}.test"),
+                        defaultDomain,
                         Map.of(),
                         false,
                         true,
@@ -196,6 +200,33 @@ final class TraefikLabelsTest {
                 .filteredOn(definition -> !definition.isClosed())
                 .flatExtracting(definition -> definition.domains())
                 .containsExactly("my-blog.test");
+    }
+
+    @Test
+    void containersWithoutARuleAreOneProblemThatNamesTheirDefaultDomains() {
+        table = table(new TraefikConfirmation(), Optional.empty());
+        run("My_Blog", "traefik.enable=true R.blog.tls=true");
+        run("wiki", "traefik.enable=true R.wiki.tls=true");
+        run("shop", "traefik.enable=true");
+        assertThat(table.result(now, true).problems())
+                .singleElement()
+                .asString()
+                .contains(
+                        "{\"default-domain\": \"{name}.example.com\"}",
+                        "my-blog.example.com, shop.example.com, wiki.example.com");
+
+        table = table(new TraefikConfirmation());
+        run("wiki", "R.wiki.tls=true");
+        assertThat(table.result(now, true).problems())
+                .singleElement()
+                .asString()
+                .contains("traefik.enable=true", "wiki.test");
+    }
+
+    @Test
+    void theTemplateForARedirectDoesNotMatchTheTargetBelowItsPath() {
+        run("web", USER + "M.m.redirectregex.regex=^https://a.test/$ M.m.redirectregex.replacement=/admin/");
+        assertRefused("{\"exact-paths\": \"PATH\"}, \"respond\"");
     }
 
     private List<String> servedAfterStart() {
