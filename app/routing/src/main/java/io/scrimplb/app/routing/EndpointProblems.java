@@ -2,9 +2,14 @@ package io.scrimplb.app.routing;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.process.PortWatch;
+import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.UnhealthyEndpoint;
@@ -18,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -113,6 +119,9 @@ public final class EndpointProblems {
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
+        if (ContainerBridges.IS_BRIDGED && !TunnelAddress.is(host) && PortWatch.isLocal(host)) {
+            return RoutingProblem.PORT_CLOSED_IN_OWN_CONTAINER.about(application, arg("port", address.getPort()));
+        }
         // For a local or tunnelled application, just report the closed port. The hint about listening only on 127.0.0.1
         // is useful only for remote applications.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
@@ -128,10 +137,34 @@ public final class EndpointProblems {
                         arg("port", address.getPort()));
     }
 
+    /**
+     * Returns why a new target is refused if it is a port of this process's own container at which nothing listens.
+     * Users write {@code localhost} and mean the host. Reads the socket table.
+     */
+    public static Optional<String> refusalInContainer(Application target) {
+        if (!ContainerBridges.IS_BRIDGED || !target.hasPort() || target.local().isPresent()) {
+            return Optional.empty();
+        }
+        String host = target.host();
+        boolean isOwn = host == null
+                ? target.endpoint() == null
+                : NetworkTypes.isLoopback(host)
+                        || IpLiteral.parse(host)
+                                .filter(InetAddress::isAnyLocalAddress)
+                                .isPresent();
+        if (!isOwn || SocketTable.hasListener(new InetSocketAddress(target.applicationPort()), target.protocol())) {
+            return Optional.empty();
+        }
+        Problem problem =
+                RoutingProblem.PORT_CLOSED_IN_OWN_CONTAINER.about(target.name(), arg("port", target.applicationPort()));
+        return Optional.of(problem.message() + " " + problem.hint());
+    }
+
     /** Returns whether the problem is a failure to connect to an endpoint. */
     public static boolean isUnreachable(Problem cause) {
         return Stream.of(
                         RoutingProblem.PORT_CLOSED,
+                        RoutingProblem.PORT_CLOSED_IN_OWN_CONTAINER,
                         RoutingProblem.REMOTE_PORT_CLOSED,
                         RoutingProblem.ENDPOINT_UNREACHABLE,
                         RoutingProblem.WRONG_LISTEN_ADDRESS)

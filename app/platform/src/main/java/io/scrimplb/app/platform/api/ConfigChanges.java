@@ -81,6 +81,13 @@ final class ConfigChanges {
         if (refusal.isPresent()) {
             throw new StoreException(StoreException.Kind.INVALID, refusal.get());
         }
+        if (request.parameter("strict").equals(Optional.of("true"))) {
+            List<String> obstacles =
+                    edit.content().map(text -> rules.obstacles(key, text)).orElse(List.of());
+            if (!obstacles.isEmpty()) {
+                throw new StoreException(StoreException.Kind.INVALID, String.join("\n", obstacles));
+            }
+        }
         if (request.isDryRun()) {
             Configuration before = store.current();
             Configuration candidate = before.with(candidate(edit, before));

@@ -94,6 +94,7 @@ public final class ConfigResources {
                 operate("PATCH", ONE, this::patch),
                 operate("DELETE", ONE, this::delete),
                 operate("POST", ONE + "/revert", this::revert),
+                KeyReference.resource(),
                 new Resource("DELETE", "/api/v1/load-balancers/{name}", Access.OPERATE, this::forget));
     }
 

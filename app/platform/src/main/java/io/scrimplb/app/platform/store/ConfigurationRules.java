@@ -62,6 +62,14 @@ public interface ConfigurationRules {
         return List.of();
     }
 
+    /**
+     * Returns why this load balancer could not serve an application with a valid new document, such as an unknown login
+     * or a route that is taken. May block.
+     */
+    default List<String> obstacles(DocumentKey key, String content) {
+        return List.of();
+    }
+
     /** Saves an edit that the console or a command has made at this load balancer. Blocks; see {@link ConfigStore#save}. */
     default SaveResult save(ConfigStore store, Edit edit) throws StoreException {
         return store.save(edit);

@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.LoginMismatch;
 import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
@@ -37,6 +38,7 @@ import io.scrimplb.app.platform.store.Edit;
 import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -452,6 +454,38 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                         .filter(outdated::isReplacedBy)
                         .flatMap(edited -> outdated.refusalOf(edited).stream()))
                 .findFirst();
+    }
+
+    @Override
+    public List<String> obstacles(DocumentKey key, String content) {
+        SharedConfig edited = readAlone(key, content);
+        if (key.kind().equals(DocumentSchema.APPLICATIONS)) {
+            return unusableLogins(key.name(), edited);
+        }
+        List<Application> endpoints = edited.staticBackends();
+        if (endpoints.isEmpty()) {
+            return List.of();
+        }
+        Set<String> presentTargets = shared().staticBackends().stream()
+                .filter(backend -> backend.name().equals(key.name()))
+                .map(Application::endpointName)
+                .collect(Collectors.toSet());
+        Stream<String> ofTargets = endpoints.stream()
+                .filter(endpoint -> !presentTargets.contains(endpoint.endpointName()))
+                .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream());
+        var ofPlan = new CompletableFuture<List<String>>();
+        control.runAfterAnnouncements(registry -> ofPlan.complete(registry.obstaclesTo(endpoints.get(0))));
+        return Stream.concat(ofTargets, TimeLimit.awaitOrElse(ofPlan, RELOAD_LIMIT, List.of()).stream())
+                .toList();
+    }
+
+    /** Checks the logins of an override, whose application need not exist yet. */
+    private List<String> unusableLogins(String name, SharedConfig edited) {
+        var definition = control.status().registry().definitions().get(name);
+        return LoginMismatch.among(
+                edited.application(name).settings().layer().filters(),
+                definition == null ? List.of() : definition.application().domains(),
+                loaded.config().loadBalancer().logins());
     }
 
     private SharedConfig readAlone(DocumentKey key, String content) {

@@ -67,6 +67,11 @@ public enum RoutingProblem implements ProblemCode {
             "{name} is not listening",
             "Nothing is listening on {endpoint}.",
             "Start the application, or correct its port.")),
+    PORT_CLOSED_IN_OWN_CONTAINER(error(
+            Subject.APPLICATION,
+            "{name} is not listening",
+            "Nothing listens on port {port} inside the container of Scrimp LB.",
+            "For a port of the host, write host.docker.internal:{port}, and for another container, NAME:{port}.")),
     REMOTE_PORT_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",

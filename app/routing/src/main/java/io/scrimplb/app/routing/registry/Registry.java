@@ -650,6 +650,12 @@ public final class Registry {
         });
     }
 
+    /** Returns why the application of a shared document could not be served if it were saved now. */
+    public List<String> obstaclesTo(Application document) {
+        var answer = new InquiryAnswer(plan(), staticSource(document));
+        return answer.obstacles(document, planWith(document, answer));
+    }
+
     private static Announcement decode(Inquiry inquiry, InquiryAnswer toMember) {
         return AnnouncementCodec.decode(
                 new MemberDocument(0, inquiry.definition()),

@@ -8,23 +8,23 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.process.ContainerBridges;
-import io.scrimplb.app.platform.process.SocketTable;
+import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
@@ -33,7 +33,6 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -137,11 +136,26 @@ public final class ApplicationChanges implements MembershipEvents {
         /** Returns whether this change gives an application a new directory, list file, socket or systemd unit. */
         public boolean namesPathOrUnit() {
             return !newLocalTargets().isEmpty()
-                    || !listFiles(before).containsAll(listFiles(after))
+                    || !newListFiles().isEmpty()
                     || after.applications().stream()
                             .anyMatch(application -> unit(application).isPresent()
                                     && before.endpoints(application.name()).stream()
                                             .noneMatch(old -> unit(old).equals(unit(application))));
+        }
+
+        /** Returns the endpoints whose target the user has just named, in whatever way. */
+        Stream<Application> newTargets() {
+            return after.applications().stream()
+                    .filter(endpoint -> (setsTarget && endpoint.name().equals(name))
+                            || before.endpoints(endpoint.name()).stream()
+                                    .noneMatch(old -> old.endpointName().equals(endpoint.endpointName())));
+        }
+
+        List<String> newListFiles() {
+            List<String> known = listFiles(before);
+            return listFiles(after).stream()
+                    .filter(file -> !known.contains(file))
+                    .toList();
         }
 
         private static List<String> listFiles(ApplicationFile file) {
@@ -326,8 +340,10 @@ public final class ApplicationChanges implements MembershipEvents {
     public Change plan(String name, ApplicationFile before, String text) {
         ApplicationFile after = before.withText(text);
         // An invalid file may hold paths that a less trusted user has written, and those must not become allowed.
-        return checked(
+        Change change = checked(
                 new Change(name, before, before.errors().isEmpty() ? after.withMissingDirsAllowed() : after, false));
+        refuse(change.after().missingPages());
+        return change;
     }
 
     /**
@@ -395,11 +411,18 @@ public final class ApplicationChanges implements MembershipEvents {
                 + cause.getMessage() + "; make the change yourself with: scrimp edit " + QuotedText.forShell(name));
     }
 
-    private static Change checked(Change change) {
-        List<Problem> errors = change.after().errors();
+    private static void refuse(List<Problem> errors) {
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(
                     errors.stream().map(Problem::toString).collect(Collectors.joining("\n")));
+        }
+    }
+
+    private static Change checked(Change change) {
+        refuse(change.after().errors());
+        // A page that was already missing must not keep the user from setting a password, for example.
+        if (change.before().missingPages().isEmpty()) {
+            refuse(change.after().missingPages());
         }
         for (Application former : change.before().applications()) {
             if (change.after().endpoints(former.name()).isEmpty()) {
@@ -431,25 +454,25 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw new RefusedException(application.name() + " is already defined in "
                         + home.get().path());
             }
-            if (ContainerBridges.IS_BRIDGED
-                    && (change.setsTarget() || change.replaces().isPresent())) {
-                checkOutsideContainer(application);
-            }
             var unused = ask(Inquiry.Question.ADDING, application);
         }
+        checkTargets(change);
     }
 
-    /** Refuses a port of this process's own container, unless an application really runs in that container. */
-    static void checkOutsideContainer(Application application) throws RefusedException {
-        String host = application.host();
-        int port = application.applicationPort();
-        boolean own = application.hasPort()
-                && application.local().isEmpty()
-                && (host == null ? application.endpoint() == null : NetworkTypes.isLoopback(host));
-        if (own && !SocketTable.hasListener(new InetSocketAddress("127.0.0.1", port), application.protocol())) {
-            throw new RefusedException("nothing listens on port " + port
-                    + " inside the container of Scrimp LB. For a port of the host, write host.docker.internal:"
-                    + port + ", and for another container, NAME:" + port);
+    /** Refuses the new targets and list files that cannot work on this machine. */
+    static void checkTargets(Change change) throws RefusedException {
+        Optional<String> refusal = change.newTargets()
+                .flatMap(target -> EndpointProblems.refusalInContainer(target).stream())
+                .findFirst();
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
+        }
+        for (String named : change.newListFiles()) {
+            Path file = PathText.parse(named);
+            if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+                throw new RefusedException(UntrustedText.printable(named)
+                        + " is not a file that the running process can read; create the list, or correct its path");
+            }
         }
     }
 

@@ -11,7 +11,6 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -118,9 +117,7 @@ public final class ApplicationDocuments {
                     + "; to use only that file, run: scrimp remove " + QuotedText.forShell(name));
         }
         Change move = changes.plan(ApplicationFlag.parseChange(name), content);
-        if (ContainerBridges.IS_BRIDGED) {
-            ApplicationChanges.checkOutsideContainer(move.after().applications().get(0));
-        }
+        ApplicationChanges.checkTargets(move);
         return Optional.of(move);
     }
 

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.DocumentEditor;
@@ -81,6 +82,14 @@ public final class ApplicationFile {
     /** Returns the errors that make the file or one of its applications unusable. */
     public List<Problem> errors() {
         return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
+    }
+
+    /** Returns the error pages that cannot be loaded, as errors. The file would be served without them. */
+    public List<Problem> missingPages() {
+        return reading.problems().stream()
+                .filter(problem -> problem.is(SettingProblem.VALUE_IGNORED))
+                .map(InlinedFiles::asRefusal)
+                .toList();
     }
 
     /**

@@ -115,6 +115,13 @@ public final class InlinedFiles {
         return missingPages.list();
     }
 
+    /** Rewords one of the {@link #missingPages} for a file that is not saved yet. */
+    static Problem asRefusal(Problem missingPage) {
+        return missingPage
+                .withArguments(text -> text.replace(WITHOUT_PAGE, ", or write the HTML in place of the name"))
+                .withSeverity(Problem.Severity.ERROR);
+    }
+
     public ConfigNode apply(ConfigNode document) {
         return apply(document, "", "");
     }

@@ -45,6 +45,31 @@ paths:
                       away: {$ref: "#/components/schemas/Names"}
                       unreachable: {$ref: "#/components/schemas/Names"}
                   problems: {$ref: "#/components/schemas/Names"}
+  /api/v1/reference/{kind}:
+    get:
+      summary: The keys of an application file or a document, as in the configuration reference
+      parameters:
+        - {name: kind, in: path, required: true, description: "local-applications, or the kind of a document", schema: {type: string}, example: applications}
+      responses:
+        "200":
+          description: Each key, followed by the keys below it
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [keys]
+                properties:
+                  keys:
+                    type: array
+                    items:
+                      type: object
+                      required: [key, type, description]
+                      properties:
+                        key: {type: string, description: "Its path, such as hsts.max-age"}
+                        type: {type: string}
+                        default-value: {type: string}
+                        description: {type: string}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/config/{kind}/{name}:
     parameters:
       - {$ref: "#/components/parameters/Kind"}
@@ -61,6 +86,10 @@ paths:
       summary: Create or replace a document
       parameters:
         - {name: format, in: query, schema: {enum: [yaml]}, description: "Reads the body as YAML, and reports errors with their lines"}
+        - name: strict
+          in: query
+          description: Also refuses a valid document that this load balancer could not serve, for example because its login is unknown or its route is taken
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
