@@ -29,6 +29,7 @@ declare namespace Api {
   type Container = Get<'containers'>['containers'][number];
   type Day = Get<'usage'>['days'][number];
   type Definition = With<Get<'effective-config/{application}/definition'>, { keys: Keys }>;
+  type Reference = Get<'reference/{kind}'>;
   type EffectiveValue = Get<'effective-config'>['values'][number];
   type Endpoint = Always<Schemas['Endpoint'], 'label' | 'in-flight' | 'requests-per-second'>;
   type Event = Always<Schemas['Event'], 'label'>;
@@ -92,6 +93,7 @@ declare namespace Api {
     [call: `GET address-scope?${string}`]: Get<'address-scope'>;
     [call: `GET applications/${string}`]: Application;
     [call: `GET local-applications/${string}`]: LocalFile;
+    [call: `GET reference/${string}`]: Reference;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
     [call: `DELETE uploaded-certificates/${string}`]: UploadChange;
     'GET certificates': Certificates;

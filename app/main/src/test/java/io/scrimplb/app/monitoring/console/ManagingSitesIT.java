@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -56,9 +57,12 @@ class ManagingSitesIT {
         browser.size(1366, HEIGHT, false);
         engine = new ScriptedEngine(directory);
         engine.listen();
-        machine = new ConsoleCluster(
-                directory,
-                config -> config.withObject("/load-balancer-config/docker").put("socket", "unix:" + engine.socket()));
+        machine = new ConsoleCluster(directory, config -> {
+            config.withObject("/load-balancer-config/docker").put("socket", "unix:" + engine.socket());
+            var login = config.withArray("/load-balancer-config/logins").addObject();
+            login.put("name", "sso").put("domains", "*.test");
+            login.putObject("oidc").put("issuer", "https://127.0.0.1:1").put("client-id", "console");
+        });
         machine.logIn(browser);
     }
 
@@ -436,7 +440,10 @@ class ManagingSitesIT {
         browser.click("[name=place][value=local]");
         browser.type("[name=target]", "3ooo");
         browser.press("Add application");
-        awaitRefusal("target", "Port: 3ooo");
+        awaitRefusal("target", "Port: “3ooo” is not a port. Enter a number from 1 to 65535.");
+        browser.type("[name=target]", "192.168.1.20");
+        browser.press("Add application");
+        awaitRefusal("target", "Port: “192.168.1.20” has no port. Add one, as in 192.168.1.20:8080.");
         browser.type("[name=target]", "99999");
         browser.press("Add application");
         awaitRefusal("target", "Port: must be");
@@ -453,6 +460,124 @@ class ManagingSitesIT {
         browser.press("Add application");
         browser.awaitText("#settings", "typo.yaml");
         browser.awaitText("h1", "typo.test");
+    }
+
+    @Test
+    void aMistypedDomainIsReportedAtItsField() throws Exception {
+        go("add");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=target]", "192.0.2.1:80");
+        browser.type("[name=domains]", "blog..test");
+        browser.press("Add application");
+        awaitRefusal("domains", "Domains: must be a domain");
+
+        // A label may have 63 characters, so no name server is asked for a longer one.
+        String unknown = "a".repeat(64) + ".example.com";
+        browser.type("[name=domains]", unknown);
+        browser.awaitText("label:has([name=domains])", "No DNS record for " + unknown + " yet. Check the spelling");
+        browser.type("[name=domains]", "blog.test");
+        browser.awaitText("label:has([name=domains])", "certificate of the local CA");
+    }
+
+    @Test
+    void theProposedNameIsFreeAndReadable() throws Exception {
+        machine.add("notes");
+        machine.add("notes-org");
+        machine.add("notes-example");
+        machine.add("notes-example-org");
+        machine.send("PUT", "config/applications/prepared", "{\"allow\": \"127.0.0.1\"}");
+        go("add");
+
+        awaitProposal("notes.other.test", "notes-other");
+        awaitProposal("Notes.example.test", "notes-example-test");
+        awaitProposal("notes.example.org", "notes-2");
+        awaitProposal("prepared.test", "prepared-test");
+        awaitProposal("bücher.test", "bucher");
+        browser.click("#more summary");
+        browser.type("[name=path]", "/wiki/");
+        awaitProposal("notes.test", "notes-wiki");
+
+        browser.click("[name=place][value=address]");
+        browser.type("[name=target]", "127.0.0.1:" + machine.application());
+        browser.press("Add application");
+        browser.awaitText("#settings", "notes-wiki.yaml");
+    }
+
+    private static void awaitProposal(String domain, String name) {
+        browser.type("[name=domains]", domain);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(browser.run("return document.querySelector('[name=name]').placeholder"))
+                        .isEqualTo(name));
+    }
+
+    /** Returns the names of a file, a document and an override, with the YAML that each begins with. */
+    private static Map<String, String> definedInEachWay(String prefix) throws Exception {
+        String file = prefix + "-file";
+        String document = prefix + "-document";
+        String labels = prefix + "-labels";
+        int port = machine.application();
+        machine.send("POST", "local-applications", """
+                {"application": "%s=%d,%1$s.test"}""".formatted(file, port));
+        machine.add(document);
+        engine.run(ScriptedEngine.container(labels, "127.0.0.1", port, "scrimp.domains=" + labels + ".test"));
+        awaitStatus(labels, 200);
+        String route = "address: 127.0.0.1:" + port + "\ndomains: %s.test\n";
+        return Map.of(file, route.formatted(file), document, route.formatted(document), labels, "");
+    }
+
+    @Test
+    void theYamlEditorFindsWhatWouldBreakASiteWhereverItIsDefined() throws Exception {
+        for (Map.Entry<String, String> site : definedInEachWay("broken").entrySet()) {
+            go("apps/" + site.getKey() + "/yaml");
+            browser.type("textarea", site.getValue() + "error-pages: {502: missing.html}");
+            browser.awaitText("#verdict", "missing.html");
+            assertThat(browser.text("#verdict")).doesNotContain("until then");
+            browser.press("Reference for error-pages");
+            browser.awaitText("#reference :focus", "keyed by a status");
+            assertThat(browser.barriers()).isEmpty();
+            browser.picture("reference");
+            browser.click("#reference summary");
+
+            browser.type("textarea", site.getValue() + "login: mistyped");
+            browser.awaitText("#verdict", "mistyped, which is not defined");
+            browser.press("Save");
+            browser.awaitText("form button.main:enabled", "Save");
+            assertThat(machine.request(site.getKey(), "/")).isEqualTo(200);
+
+            if (!site.getValue().isEmpty()) {
+                browser.type("textarea", site.getValue().replace(site.getKey(), "broken-labels"));
+                browser.awaitText("#verdict", "already serves");
+            }
+        }
+    }
+
+    @Test
+    void everyExampleOfTheYamlEditorIsValidWhereItIsShown() throws Exception {
+        for (Map.Entry<String, String> site : definedInEachWay("example").entrySet()) {
+            go("apps/" + site.getKey() + "/yaml");
+            browser.awaitText("#examples", "body-bytes");
+            assertThat(browser.text("#examples")).contains("error-pages", "HSTS");
+            String all = (String) browser.run("""
+                    return [...document.querySelectorAll('#examples > p > code')].map(code => code.innerText).join('\\n')""");
+            String path = site.getValue().isEmpty() ? "" : "paths: /app\n";
+            browser.type("textarea", site.getValue() + path + all);
+            browser.press("Save");
+            browser.awaitText("#settings", "192.0.2.0/24");
+        }
+    }
+
+    @Test
+    void theFormRefusesAnUnknownLoginForAnAddressToo() throws Exception {
+        machine.add("sso");
+        go("apps/sso/edit");
+        browser.click("[name=login][value=service]");
+        browser.type("[name=service]", "mistyped");
+        browser.press("Save");
+
+        awaitRefusal("service", "");
+        browser.awaitText("form [role=alert]", "mistyped, which is not defined");
+        browser.picture("unknown-login");
+        assertThat(machine.request("sso", "/")).isEqualTo(200);
     }
 
     @Test

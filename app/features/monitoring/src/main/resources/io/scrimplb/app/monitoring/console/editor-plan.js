@@ -30,12 +30,22 @@ import {
  * @typedef {object} Start
  * @property {Api.Machine[]} machines
  * @property {Values} values
+ * @property {string[]} [takenNames] the names that a new application should not get
  * @property {Api.Application} [application]
  * @property {SharedDocument} [document] the document that holds its settings, or would hold them
  * @property {Api.LocalFile | null} [file] its file on this machine
  * @property {boolean} [inFile] whether its settings go to the file, and not to the document
  * @property {Api.Access | null} [access]
  */
+
+/** A name that only has settings is taken too. They may protect an application whose machine has yet to announce it. */
+async function readTakenNames() {
+  const [{ applications }, { documents }] = await Promise.all([read('applications'), read('config')]);
+  return [
+    ...applications.map(({ name }) => name),
+    ...documents.flatMap(({ document }) => document.match(/^(?:applications|static-backends)\/(.*)/)?.[1] ?? []),
+  ];
+}
 
 /**
  * Reads what the form begins with.
@@ -48,7 +58,8 @@ export async function load(name, session) {
   const { machines } = await read('machines');
   if (!name) {
     const hasContainers = session.owner && (await read('containers')).containers.length > 0;
-    return { machines, values: { ...BLANK, place: hasContainers ? 'container' : session.owner ? 'local' : 'address' } };
+    const place = hasContainers ? 'container' : session.owner ? 'local' : 'address';
+    return { machines, takenNames: await readTakenNames(), values: { ...BLANK, place } };
   }
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
@@ -252,7 +263,13 @@ export async function plan(values, start, wantsHttps, hashes) {
   if (local) return [wantsHttps && acmeStep(values.email), local].filter(Boolean);
   return [
     !inFile &&
-      JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
+      JSON.stringify(body) !== JSON.stringify(before) && {
+        document: `${kind}/${name}`,
+        method: 'PUT',
+        body,
+        query: { strict: true },
+        revision,
+      },
     wantsHttps && acmeStep(values.email),
     isFile(values) && fileStep(values, start, hashOf),
   ].filter(Boolean);

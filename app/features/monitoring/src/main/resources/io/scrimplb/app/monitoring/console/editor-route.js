@@ -1,8 +1,10 @@
 // The fields of the editor that say where an application runs, and where clients reach it.
+import { read, withQuery } from './api.js';
 import { ContainerNote, ContainerPicker } from './containers.js';
 import { beforeMove, isMove } from './editor-move.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
 import { PROTOCOLS, Routes, Target } from './facts.js';
+import { list, words } from './format.js';
 import { whyNoInvitation } from './machines.js';
 import {
   ABSENT_MACHINE,
@@ -18,7 +20,20 @@ import {
   THIS_MACHINE,
   takesWholePort,
 } from './settings.js';
-import { Check, Failure, Field, html, Select, Shared, Switch, useContext, useResource } from './ui.js';
+import {
+  Check,
+  Failure,
+  Field,
+  html,
+  Select,
+  Shared,
+  Switch,
+  useContext,
+  useEffect,
+  useResource,
+  useSettled,
+  useState,
+} from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Place } from './settings.js' */
@@ -175,6 +190,33 @@ function certificateHint({ values, start }, https) {
 }
 
 /**
+ * Returns a warning if a public domain has no address. That refuses nothing, because the record may be on its way. The
+ * words are those of ExplainAdvice.
+ *
+ * @param {string[]} domains
+ */
+function useDnsWarning(domains) {
+  const typed = domains.filter(isPublic).join();
+  const settled = useSettled(typed, 1000);
+  const [unknown, setUnknown] = useState(/** @type {string[]} */ ([]));
+  useEffect(() => {
+    let current = true;
+    /** @param {string} domain */
+    const ifUnknown = domain =>
+      read(withQuery('explain', { url: domain })).then(
+        ({ advice }) => (advice.some(text => text.startsWith(`${domain} has no address in DNS`)) ? [domain] : []),
+        () => [],
+      );
+    Promise.all(words(settled.toLowerCase()).map(ifUnknown)).then(found => current && setUnknown(found.flat()));
+    return () => {
+      current = false;
+    };
+  }, [settled]);
+  const shown = unknown.filter(domain => words(typed.toLowerCase()).includes(domain));
+  return shown.length > 0 && `No DNS record for ${list(shown)} yet. Check the spelling.`;
+}
+
+/**
  * A redirect that answers in place of an application.
  *
  * @param {SectionProps} props
@@ -193,9 +235,11 @@ export function RouteFields(props) {
   const redirect =
     values.place === 'redirect' || (values.redirected && !start.values.target && !start.values.container);
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
+  const dnsWarning = useDnsWarning(domainsOf(values));
+  const hint = matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, https);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
-      hint=${matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, https)} />`;
+      hint=${dnsWarning ? html`<strong>${dnsWarning}</strong>` : hint} />`;
   const location = html`
     <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
       hint="The redirect is permanent. It keeps the path and query, unless this address has a path." />`;

@@ -4,7 +4,7 @@ import { ask, save } from './changes.js';
 import { Command } from './editor-command.js';
 import { beforeMove, existingApplication, isMove, prepareMove } from './editor-move.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
-import { atFields } from './editor-refusal.js';
+import { atFields, checkTarget } from './editor-refusal.js';
 import { FixedRoute, Https, machineOptions, PathAndPort, RouteFields } from './editor-route.js';
 import { Access, Health, OpenPathNote, ResponseHeaders, TYPING } from './editor-settings.js';
 import { yaml } from './format.js';
@@ -162,7 +162,7 @@ function Form({ start, query, onPrepared }) {
   const { site, session } = shared;
   const isNew = !start.document;
   const [typed, field, set] = useFields(withProposedMove(start, query, shared));
-  const values = { ...typed, name: typed.name || suggestedName(typed) };
+  const values = { ...typed, name: typed.name || suggestedName(typed, start.takenNames) };
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
   const [busy, setBusy] = useState(false);
   const form = useRef(/** @type {HTMLFormElement | null} */ (null));
@@ -191,6 +191,7 @@ function Form({ start, query, onPrepared }) {
   async function store() {
     setBusy(true);
     try {
+      checkTarget(values);
       const steps = moves ? [] : await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
       const invitation = invites ? await send('POST', 'invitations', { hosts }) : undefined;

@@ -40,6 +40,8 @@ const BRIEF_CAUSES = {
   'container-in-other-network': 'Container is in another network',
   'container-port-closed': 'Container is not listening',
   'port-closed': 'Nothing listens on its port',
+  'port-closed-in-own-container': "Its target is inside Scrimp LB's container",
+  'port-not-published': 'Its public port is not published',
   'endpoint-handshake-failed': 'HTTPS to the target fails',
   'last-endpoint-drained': 'No instance is in service',
 };

@@ -79,13 +79,38 @@ export const protocolOf = ({ protocol, target }) =>
   protocol === 'http' && /^\s*https:/i.test(target) ? 'https' : protocol;
 
 /**
- * The name of a new application unless the user types one. Compose appends a number to the names of its containers.
+ * The words of a domain, a path or a container's name, in the letters that a name may have.
+ *
+ * @param {string} text
+ */
+const nameWords = text =>
+  text
+    .normalize('NFD')
+    .replace(/\p{M}/gu, '')
+    .toLowerCase()
+    .match(/[a-z\d][\w-]*/g) ?? [];
+
+/** Leaves room for a number within the 64 characters of a name. */
+const LONGEST_PROPOSAL = 58;
+
+/**
+ * The name of a new application unless the user types one: the first label of its domain, and its path. If that is
+ * taken, it gets more labels, or else a number. Compose appends a number to the names of its containers.
  *
  * @param {Values} values
+ * @param {string[]} [taken]
  */
-export function suggestedName(values) {
-  const label = domainsOf(values)[0]?.match(/[a-z\d][\w-]*/i)?.[0];
-  return (label ?? (values.place === 'container' ? values.container.replace(/[-_]\d+$/, '') : '')).slice(0, 64);
+export function suggestedName(values, taken = []) {
+  const container = values.place === 'container' ? values.container.replace(/[-_]\d+$/, '') : '';
+  const labels = nameWords(domainsOf(values)[0] ?? container);
+  const path = nameWords(pathsOf(values)[0] ?? '');
+  /** @param {number} count of labels */
+  const nameWith = count => [...labels.slice(0, count), ...path].join('-').slice(0, LONGEST_PROPOSAL);
+  /** @param {string} name */
+  const isFree = name => !taken.some(other => other.toLowerCase() === name);
+  const candidates = [nameWith(1), ...labels.map((_, index) => nameWith(index + 1))];
+  for (let number = 2; !candidates.some(isFree); number++) candidates.push(`${nameWith(1)}-${number}`);
+  return candidates.find(isFree) ?? '';
 }
 
 /** @param {Values} values */

@@ -7,6 +7,7 @@ import {
   applicationLink,
   html,
   Mark,
+  notifyFailure,
   Page,
   Pending,
   Shared,
@@ -25,15 +26,36 @@ import {
 /**
  * @typedef {object} Source
  * @property {string} text
+ * @property {string} kind local-applications, or the kind of its document
  * @property {string} lead says where the changes go
  * @property {(text: string) => Step} step makes the step that saves a text
  */
 
 /** @typedef {{ line: number, message: string }} SourceError the line is NaN if it is not known */
+/** @typedef {Api.Reference['keys']} Keys */
 
-const EXAMPLES = [
+const HSTS = 'Tells browsers to use only HTTPS for 180 days (HSTS).';
+
+/**
+ * Settings on top of another definition have no key for HSTS.
+ *
+ * @param {string} kind
+ */
+const examplesFor = kind => [
+  ['body-bytes: 100MB', 'Limits the size of uploads.'],
+  ['error-pages: {502-504: "<h1>Back soon</h1>"}', 'Shows your own page while the application is down.'],
+  ...(kind === 'applications'
+    ? [
+        [
+          'header: ["Strict-Transport-Security: max-age=15552000"]',
+          `${HSTS} Other response headers go in the same list.`,
+        ],
+      ]
+    : [
+        ['hsts: {max-age: 180d}', HSTS],
+        ['header: ["X-Frame-Options: DENY"]', 'Sets a header in every response.'],
+      ]),
   ['allow: [192.0.2.0/24]', 'Admits only these networks.'],
-  ['header: ["X-Frame-Options: DENY"]', 'Sets a header in every response.'],
   ['strip-prefix: true', "Removes the application's path from requests."],
   ['compress: true', 'Compresses text and JSON.'],
   ['health: {path: /healthz}', 'Checks the application every 5 seconds.'],
@@ -46,12 +68,14 @@ const EXAMPLES = [
  * @returns {Source}
  */
 function documentSource(document, { content = {}, revision }, lead) {
+  const query = { format: 'yaml', strict: true };
   return {
+    kind: document.split('/')[0],
     lead,
     text: yaml(content)
       .map(line => `${line}\n`)
       .join(''),
-    step: text => ({ document, method: 'PUT', body: text.trim() ? text : '{}', query: { format: 'yaml' }, revision }),
+    step: text => ({ document, method: 'PUT', body: text.trim() ? text : '{}', query, revision }),
   };
 }
 
@@ -74,7 +98,8 @@ async function load(name, { owner }) {
   if (file) {
     /** @param {string} text */
     const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
-    return { text: file.text, lead: `Changes go to the application file ${file['defined-in']}.`, step };
+    const lead = `Changes go to the application file ${file['defined-in']}.`;
+    return { kind: 'local-applications', text: file.text, lead, step };
   }
   const [settings] = await Promise.all([readDocument(`applications/${name}`), read(applicationPath(name))]);
   return documentSource(
@@ -93,8 +118,46 @@ async function load(name, { owner }) {
 function errorsOf(failure) {
   return failure.message.split('\n').map(text => {
     const [, line, message = text] = text.match(/^[^:]+:(\d+):\d+:? (.*)/) ?? [];
-    return { line: Number(line), message: message.replace(/^filters\[\d+]\./, '') };
+    return { line: Number(line), message };
   });
+}
+
+/**
+ * The key of the reference that an error is about: the one that it suggests, or else the one that it names, or the
+ * nearest above that.
+ *
+ * @param {string} message
+ * @param {Keys} keys
+ */
+function keyOf(message, keys) {
+  const [, named = ''] = message.match(/^(\S+): /) ?? [];
+  const [, suggested] = message.match(/did you mean "(.+?)"/) ?? [];
+  const written = named.replace(/^\[\d+]\.|\[\d+]/g, '');
+  const path = suggested ? written.replace(/[^.]*$/, suggested) : written;
+  return keys.filter(({ key }) => `${path}.`.startsWith(`${key}.`)).at(-1)?.key;
+}
+
+/** @param {string[]} example */
+const showExample = ([text, effect]) => html`<p><code>${text}</code><small>${effect}</small></p>`;
+
+/** @param {string} [key] */
+function showReference(key) {
+  document.getElementById('reference')?.setAttribute('open', '');
+  const entry = key ? document.getElementById(`key-${key}`) : document.querySelector('#reference summary');
+  /** @type {HTMLElement | null} */ (entry)?.focus();
+}
+
+/** @param {{ keys: Keys }} props */
+function Reference({ keys }) {
+  /** @param {Keys[number]} entry */
+  const show = ({ key, type, 'default-value': value, description }) => html`
+    <p id="key-${key}" tabindex="-1"><code>${key}</code> <span class="dim">${type}</span>
+      <small>${description}${value && ` Default: ${value}.`}</small></p>`;
+  return html`
+    <details id="reference" class="fold">
+      <summary>Reference of all keys</summary>
+      <div tabindex="0" role="group" aria-label="Keys">${keys.map(show)}</div>
+    </details>`;
 }
 
 /** @param {{ name: string, source: Source }} props */
@@ -106,6 +169,11 @@ function Editor({ name, source }) {
   const input = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
   const lines = text.split('\n');
   const { errors } = checked;
+  const [keys, setKeys] = useState(/** @type {Keys} */ ([]));
+
+  useEffect(() => {
+    read(`reference/${source.kind}`).then(answer => setKeys(answer.keys), notifyFailure);
+  }, []);
 
   useEffect(() => {
     let current = true;
@@ -143,7 +211,11 @@ function Editor({ name, source }) {
   /** @param {SourceError} error */
   function showError({ line, message }) {
     const link = html`<button type="button" class="link" onClick=${() => goTo(line)}>Line ${line}</button>`;
-    return html`<p class="failure">${line > 0 && link} ${sentence(message)}</p>`;
+    const key = keyOf(message, keys);
+    const reference = html`
+      <button type="button" class="link" onClick=${() => showReference(key)}>Reference${key && ` for ${key}`}</button>`;
+    const text = sentence(message.replace(/^filters\[\d+]\./, ''));
+    return html`<p class="failure">${line > 0 && link} ${text} ${reference}</p>`;
   }
   const verdict =
     checked.text === text ? html`<${Mark} state="ok" />No errors` : html`<${Mark} state="waiting" />Checking…`;
@@ -164,9 +236,10 @@ function Editor({ name, source }) {
           <a class="button" href=${applicationLink(name)}>Cancel</a>
         </div>
       </form>
-      <section class="card" aria-label="Examples">
+      <section id="examples" class="card" aria-label="Reference and examples">
+        <${Reference} keys=${keys} />
         <h2>Examples</h2>
-        ${EXAMPLES.map(([example, effect]) => html`<p><code>${example}</code><small>${effect}</small></p>`)}
+        ${examplesFor(source.kind).map(showExample)}
         <p class="dim">Set passwords in the form, which hashes them. Directories, sockets and units can be set
           only on the machine itself.</p>
       </section>
