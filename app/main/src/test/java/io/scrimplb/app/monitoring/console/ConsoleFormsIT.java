@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Site;
@@ -125,6 +126,25 @@ class ConsoleFormsIT {
         browser.type("[name=hosts]", "203.0.113.8");
         activate("Save and show the command");
         browser.awaitText("main", "must be able to reach 203.0.113.8:9999");
+    }
+
+    @Test
+    void inAContainerLocalhostAsAnAddressIsAnsweredWithTheNameOfTheHost() throws Exception {
+        Site.Balancer balancer = new Site(rig, directory)
+                .balancer(
+                        config -> config.put("admin-token", ConsoleCluster.TOKEN),
+                        Rig.smallJvmWith("-Dscrimp.bridged=true"));
+        balancer.process().awaitLog("load balancer ready");
+        int port = Ports.any();
+
+        logIn("http://127.0.0.1:" + balancer.admin().port() + "/#/add");
+        browser.type("[name=domains]", "notes.test");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=target]", "localhost:" + port);
+        browser.keys(Keys.ENTER);
+
+        browser.awaitText("form [role=alert]", "Host and port: Nothing listens on port " + port + " inside");
+        assertThat(browser.text("form [role=alert]")).contains("host.docker.internal:" + port);
     }
 
     private void logIn(String url) {
