@@ -14,6 +14,8 @@ const COMMON = {
   'GET session': OWNER,
   'GET machines': { machines: [{ name: 'vps', role: 'load-balancer', self: true }] },
   'GET containers': { containers: [] },
+  'GET applications': { applications: [] },
+  'GET config': { documents: [] },
   'POST password-hashes': { hash: '$2y$new' },
 };
 
@@ -63,6 +65,7 @@ test('the address of another server goes into a document that must not exist yet
     {
       document: 'static-backends/wiki',
       method: 'PUT',
+      query: { strict: true },
       revision: '"none"',
       body: { domains: ['wiki.test'], address: ['192.0.2.7:80'], password: ['bob:$2y$new'] },
     },
@@ -128,7 +131,7 @@ test('the settings of a labelled container go into an override, which says what 
 });
 
 const SPLIT = { ...existing({}, { password: ANNA }), ...inFile() };
-const TO_OVERRIDE = 'PUT config/applications/wiki';
+const TO_OVERRIDE = 'PUT config/applications/wiki?strict=true';
 const TO_FILE = 'POST local-applications';
 
 /** Saves a new port together with other changes, and returns the writes in the order in which they were sent. */
@@ -137,7 +140,7 @@ async function writesFor(changes, answers) {
   const writes = serve({
     [TO_OVERRIDE]: {},
     [TO_FILE]: {},
-    [`${TO_OVERRIDE}?dry-run=true`]: {},
+    [`${TO_OVERRIDE}&dry-run=true`]: {},
     [`${TO_FILE}?dry-run=true`]: {},
     ...answers,
   });
@@ -152,7 +155,7 @@ test('new protection is written before the new target', async () => {
 test('protection is removed only after the old target has been replaced', async () => {
   const loss = { 'lost-protection': [{ application: 'wiki', protection: ['password'] }] };
 
-  assert.deepEqual(await writesFor({ login: 'none' }, { [`${TO_OVERRIDE}?dry-run=true`]: loss }), [
+  assert.deepEqual(await writesFor({ login: 'none' }, { [`${TO_OVERRIDE}&dry-run=true`]: loss }), [
     TO_FILE,
     TO_OVERRIDE,
   ]);
