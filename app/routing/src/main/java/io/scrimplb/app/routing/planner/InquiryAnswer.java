@@ -81,13 +81,19 @@ public final class InquiryAnswer {
                 .flatMap(route -> loss(route, name, trial).stream())
                 .findFirst()
                 .ifPresent(obstacles::add);
-        if (obstacles.isEmpty()) {
-            problems(trial, name)
-                    .filter(Problem::isError)
-                    .map(InquiryAnswer::asObstacle)
-                    .forEach(obstacles::add);
-        }
-        return obstacles.stream().map(Problem::details).toList();
+        return obstacles.isEmpty()
+                ? errors(name, trial)
+                : obstacles.stream().map(Problem::details).toList();
+    }
+
+    /** Like {@link #obstacles}, but lets the application take routes from others. */
+    public List<String> errors(String name, Plan trial) {
+        return problems(trial, name)
+                .filter(Problem::isError)
+                .map(InquiryAnswer::asObstacle)
+                .distinct()
+                .map(Problem::details)
+                .toList();
     }
 
     /** Answers {@link Inquiry.Question#REWRITING}. */

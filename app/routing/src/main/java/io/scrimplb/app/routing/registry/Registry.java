@@ -653,7 +653,9 @@ public final class Registry {
     /** Returns why the application of a shared document could not be served if it were saved now. */
     public List<String> obstaclesTo(Application document) {
         var answer = new InquiryAnswer(plan(), staticSource(document));
-        return answer.obstacles(document, planWith(document, answer));
+        Plan trial = planWith(document, answer);
+        // A redirect is made to answer in place of a site that is still running.
+        return document.hasPort() ? answer.obstacles(document, trial) : answer.errors(document.name(), trial);
     }
 
     private static Announcement decode(Inquiry inquiry, InquiryAnswer toMember) {
