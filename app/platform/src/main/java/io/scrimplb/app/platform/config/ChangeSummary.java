@@ -26,9 +26,9 @@ public final class ChangeSummary {
     /** The words of the console's forms, where they differ from the key. */
     private static final Map<String, String> WORDS = Map.ofEntries(
             Map.entry("allow", "allow list"),
-            Map.entry("backend-tls", "TLS to the target"),
+            Map.entry("backend-tls", "HTTPS to the target"),
             Map.entry("balance", "balancing"),
-            Map.entry("body-bytes", "upload limit"),
+            Map.entry("body-bytes", "largest upload"),
             Map.entry("compress", "compression"),
             Map.entry("endpoints", "settings of instances"),
             Map.entry("header", "headers"),

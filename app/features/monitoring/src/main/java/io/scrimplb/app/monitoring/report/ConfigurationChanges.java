@@ -89,14 +89,16 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         };
     }
 
-    /** A comment takes the place of the summary, because it knows the purpose of the change. */
+    /**
+     * Only the document that defines an application adds or removes it; any other merely changes its subject. A comment
+     * takes the place of the summary, because it knows the purpose of the change.
+     */
     private static String text(Optional<String> before, Revision revision) {
         boolean isDefinition = revision.key().kind().equals(DocumentSchema.STATIC_BACKENDS);
-        boolean isOverride = revision.key().kind().equals(DocumentSchema.APPLICATIONS);
         JsonNode after = keysOf(revision.content());
         String action = "changed";
         String summary = ChangeSummary.between(keysOf(before), after);
-        if (revision.content().isEmpty() && !isOverride) {
+        if (revision.content().isEmpty() && isDefinition) {
             action = "removed";
             summary = "";
         } else if (before.isEmpty() && isDefinition) {

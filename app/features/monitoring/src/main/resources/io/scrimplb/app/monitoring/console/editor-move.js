@@ -74,7 +74,7 @@ async function sharingSteps({ values, document, file }) {
   const emptied = Object.fromEntries(settings.map(([key]) => [key, null]));
   // Two lists of users are an error, so the document replaces the definition's list while both exist.
   const replace = ACCESS_KEYS.filter(key => key in emptied);
-  const comment = `Prepare the move of ${titleOf(name)}`;
+  const comment = 'settings prepared for a move';
   return [
     { document: override, body: { ...Object.fromEntries(settings), replace }, revision, comment },
     isDocument(values)
