@@ -398,8 +398,7 @@ final class ChangeEventsTest {
 
     private static List<String> sentences(InProcessBalancer balancer) throws IOException {
         return changes(balancer).stream()
-                .map(event -> event.path("label").asText() + " "
-                        + event.path("message").asText())
+                .map(event -> subjectOf(event) + " " + event.path("message").asText())
                 .toList();
     }
 
@@ -418,5 +417,10 @@ final class ChangeEventsTest {
     private boolean wasRecorded(String operation) {
         String pattern = operation.replaceAll("\\{\\w+}", "[^/]+");
         return recordedRequests.stream().anyMatch(request -> request.matches(pattern));
+    }
+
+    /** The label of an application becomes its domain a moment after the event, so these tests use its name. */
+    private static String subjectOf(JsonNode event) {
+        return event.path(event.has("application") ? "application" : "label").asText();
     }
 }

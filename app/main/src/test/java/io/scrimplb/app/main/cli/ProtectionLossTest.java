@@ -256,6 +256,8 @@ class ProtectionLossTest {
         await().until(() -> Files.exists(directory.resolve("seeds")));
         Balancer second = new Balancer("second", "");
         first.call("PUT", "config/static-backends/wiki", document("wiki", ", \"allow\": \"192.0.2.0/24\""));
+        // A load balancer records a route only once it lets clients in, which the first may not do yet.
+        first.awaitAnswer("wiki", 403);
         second.awaitAnswer("wiki", 403);
 
         first.call("PUT", "config/static-backends/wiki", document("wiki", ""));

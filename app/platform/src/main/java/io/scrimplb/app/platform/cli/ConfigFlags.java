@@ -125,8 +125,7 @@ public final class ConfigFlags {
     /** Adds {@code --admin-address} to a command that connects to a running process. */
     public ConfigFlags withProcessAddress() {
         return withAdminAddress(
-                "Admin address to contact. The admin-token is sent only if you use this flag. Default: the local"
-                        + " process's Unix socket, which needs no token");
+                "Contacts this admin address, and only then sends the admin-token. Default: the local Unix socket");
     }
 
     private ConfigFlags withAdminAddress(String description) {

@@ -97,7 +97,8 @@ const DARK_SYSTEM = matchMedia('(prefers-color-scheme: dark)');
 
 function ThemeButton() {
   const [chosen, choose] = usePreference('scrimp-theme', ['light', 'dark'], '');
-  const [isSystemDark, setSystemDark] = useState(DARK_SYSTEM.matches);
+  // Not read for each rendering, because Chromium sends no event for a change that a script has already seen.
+  const [isSystemDark, setSystemDark] = useState(() => DARK_SYSTEM.matches);
   const other = (chosen ? chosen === 'dark' : isSystemDark) ? 'light' : 'dark';
   useEffect(() => {
     const follow = () => setSystemDark(DARK_SYSTEM.matches);
