@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -181,6 +182,22 @@ class UndoTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            []                                 | [{"deny": "192.0.2.0/24"}]                               | deny
+            [{"deny": "192.0.2.1"}]            | [{"deny": ["192.0.2.1", "192.0.2.2"]}]                   | deny
+            [{"deny": ["10.0.0.1", "10.0.0.2"]}] | [{"deny": "10.0.0.1"}]                                 |
+            []                                 | [{"when": {"paths": "/a"}, "respond": {"status": 403}}]  | refusal
+            []                                 | [{"when": {"paths": "/a"}, "respond": {"status": 204}}]  |
+            """)
+    void denyListsAndFixedRefusalsAreProtectionToo(String before, String after, String lost) throws Exception {
+        define(Place.FILE);
+        set("{\"filters\": " + before + "}");
+        set("{\"filters\": " + after + "}");
+
+        assertThat(lossOfUndo().at("/0/protection/0").textValue()).isEqualTo(lost);
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"applications/site", "defaults/applications"})
     void soDoesTheDryRunForAnyOtherDocument(String document) throws Exception {
         define(Place.FILE);
@@ -306,6 +323,75 @@ class UndoTest {
         assertThat(changes()).filteredOn(event -> event.has("undo")).containsExactly(lastChange());
         assertThat(send("POST", earlier, "").body()).contains("no longer");
         assertThat(balancer.status("")).isEqualTo(403);
+    }
+
+    /** Undoing only the target would expose the former one, which was never meant to be public. */
+    @ParameterizedTest
+    @EnumSource
+    void aChangeOfTheOverrideIsLaterThanOneOfTheDefinition(Place place) throws Exception {
+        define(place);
+        succeed("PUT", "config/applications/site", ALLOW);
+        set("{\"compress\": true}");
+        succeed("PUT", "config/applications/site", "{}");
+
+        assertThat(changes()).filteredOn(event -> event.has("undo")).containsExactly(lastChange());
+    }
+
+    /** After a move, the undo would silently split the visitors between two copies of the application. */
+    @Test
+    void aRemovalIsNotUndoneWhileTheApplicationIsDefinedElsewhere() throws Exception {
+        define(Place.FILE);
+        balancer.command("remove", "site");
+        String path = undoPath();
+        define(Place.DOCUMENT);
+
+        assertThat(send("POST", path + "?dry-run=true", "").body()).contains("defined elsewhere");
+        assertThat(send("POST", path, "").body()).contains("defined elsewhere");
+
+        succeed("DELETE", "config/static-backends/site", "");
+        succeed("POST", path, "");
+    }
+
+    @Test
+    void theUndoOfADocumentTakesNoDomainFromAnotherSite() throws Exception {
+        define(Place.DOCUMENT);
+        succeed("PATCH", "config/static-backends/site", "{\"domains\": \"old.test\"}");
+        String path = undoPath();
+        balancer.command("add", "other=" + balancer.originPort() + ",a.test");
+
+        assertThat(send("POST", path, "").body()).contains("other already serves");
+
+        balancer.command("remove", "other");
+        succeed("POST", path, "");
+    }
+
+    @Test
+    void theUndoOfAnAdditionSaysHowToOpenTheRouteThatItLeavesClosed() throws Exception {
+        define(Place.FILE);
+        balancer.command("add", "admin=" + balancer.originPort() + ",a.test/admin", "--allow", "192.0.2.1");
+
+        assertThat(succeed("POST", undoPath(), "").path("notes").toString()).contains("scrimp reopen");
+    }
+
+    @Test
+    void theProtectionOfAnApplicationThatHasYetToAppearCountsToo() throws Exception {
+        succeed("PUT", "config/applications/site", ALLOW);
+
+        assertThat(lossOfUndo().toString()).contains("site", "allow");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCommentTakesThePlaceOfTheChangedKeys(Place place) throws Exception {
+        define(place);
+
+        succeed(
+                "POST",
+                "local-applications?comment=faster",
+                "{\"application\": \"site\", \"settings\": {\"compress\": true}}");
+        assertThat(lastMessage()).isEqualTo("changed by admin: faster");
+        succeed("DELETE", "local-applications/site?comment=moved", "");
+        assertThat(lastMessage()).isEqualTo("removed by admin: moved");
     }
 
     @Test

@@ -71,6 +71,13 @@ final class ConfigChanges {
      */
     Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
             throws StoreException {
+        return save(request, key, content, expected, request.parameter("strict").equals(Optional.of("true")));
+    }
+
+    /** @param strict whether to refuse a valid document with which an application could not be served */
+    Reply save(
+            AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected, boolean strict)
+            throws StoreException {
         Edit edit = new Edit(
                 key,
                 content.map(text -> rules.completed(key, text)),
@@ -81,7 +88,7 @@ final class ConfigChanges {
         if (refusal.isPresent()) {
             throw new StoreException(StoreException.Kind.INVALID, refusal.get());
         }
-        if (request.parameter("strict").equals(Optional.of("true"))) {
+        if (strict) {
             List<String> obstacles =
                     edit.content().map(text -> rules.obstacles(key, text)).orElse(List.of());
             if (!obstacles.isEmpty()) {

@@ -281,7 +281,10 @@ public final class ConfigResources {
         Optional<String> wanted = request.parameter(REVISION).or(() -> beforeLastChange(key, document.current()));
         Optional<String> content = wanted.isPresent() ? find(key, wanted.get()).content() : Optional.empty();
 
-        return changes.save(request, key, content, changes.basis(request, key, Optional.of(document.current())));
+        Optional<String> basis = changes.basis(request, key, Optional.of(document.current()));
+        // Another application may have taken a route since, which somebody who merely undoes has not looked at.
+        return changes.save(
+                request, key, content, basis, request.parameter(REVISION).isEmpty());
     }
 
     /**

@@ -5,6 +5,7 @@ import java.util.List;
 /**
  * What an application would lose through an edit, for some or all of its requests.
  *
- * @param protection any of {@code password}, {@code login}, {@code client-certificate} and {@code allow}
+ * @param protection any of {@code password}, {@code login}, {@code client-certificate}, {@code allow},
+ *     {@code deny} and {@code refusal}
  */
 public record LostProtection(String application, List<String> protection) {}

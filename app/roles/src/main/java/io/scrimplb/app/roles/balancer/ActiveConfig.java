@@ -540,7 +540,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return LossReports.predict(
                 settingsWith(current.config(), edits.keySet(), fileBefore),
                 settingsWith(with(current, edits), edits.keySet(), fileAfter),
-                control.status().registry().definitions());
+                control.status().registry().definitions(),
+                edits.keySet().stream()
+                        .filter(key -> key.kind().equals(DocumentSchema.APPLICATIONS))
+                        .map(DocumentKey::name)
+                        .toList());
     }
 
     private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {

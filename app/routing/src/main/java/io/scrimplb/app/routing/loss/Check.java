@@ -70,16 +70,24 @@ record Check(Kind kind, Scope when, List<Scope> unless) {
 
     /** Returns whether each request that meets this check would meet one of the others, of whatever kind. */
     boolean isCoveredBy(List<Check> others) {
-        return kind == Kind.REFUSAL
-                || covers(
-                        Stream.concat(unless.stream().map(Check::refusalOf), others.stream())
-                                .toList(),
-                        when);
+        return kind == Kind.REFUSAL || isWithin(others);
+    }
+
+    private boolean isWithin(List<Check> others) {
+        return covers(
+                Stream.concat(unless.stream().map(Check::refusalOf), others.stream())
+                        .toList(),
+                when);
     }
 
     /** Like {@link #isCoveredBy}, but counts only the checks of this kind, and refusals. */
     boolean isKeptBy(List<Check> others) {
-        return isCoveredBy(others.stream()
+        return kind == Kind.REFUSAL || isEnforcedBy(others);
+    }
+
+    /** Like {@link #isKeptBy}, but a refusal has to be kept too. */
+    boolean isEnforcedBy(List<Check> others) {
+        return isWithin(others.stream()
                 .filter(other -> other.kind == kind || other.kind == Kind.REFUSAL)
                 .toList());
     }

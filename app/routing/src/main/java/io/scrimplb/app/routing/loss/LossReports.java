@@ -24,6 +24,9 @@ import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.UntrustedText;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +34,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -141,25 +145,50 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
         save();
     }
 
-    /** Returns what the applications that remain after an edit would lose through it. Thread-safe. */
-    public static List<LostProtection> predict(Settings before, Settings after, Map<String, Definition> inForce) {
+    /**
+     * Returns what the applications that remain after an edit would lose through it. Thread-safe.
+     *
+     * @param overridden the applications whose overrides are edited. They count even if they have yet to appear
+     */
+    public static List<LostProtection> predict(
+            Settings before, Settings after, Map<String, Definition> inForce, List<String> overridden) {
         Set<String> remaining = new TreeSet<>(inForce.keySet());
+        remaining.addAll(overridden);
         before.definitions().forEach(application -> remaining.remove(application.name()));
         after.definitions().forEach(application -> remaining.add(application.name()));
-        Function<String, List<Check>> had = checksIn(before, inForce);
-        Function<String, List<Check>> left = checksIn(after, inForce);
-        List<LostProtection> losses = new ArrayList<>();
-        for (String name : remaining) {
-            List<String> kinds = had.apply(name).stream()
-                    .filter(check -> !check.isKeptBy(left.apply(name)))
-                    .map(check -> check.kind() == Check.Kind.ALLOW_LIST ? "allow" : KebabCase.of(check.kind()))
-                    .distinct()
-                    .toList();
-            if (!kinds.isEmpty()) {
-                losses.add(new LostProtection(name, kinds));
+        Function<String, List<FilterSpec>> had = filtersIn(before, inForce);
+        Function<String, List<FilterSpec>> left = filtersIn(after, inForce);
+        return remaining.stream()
+                .map(name -> new LostProtection(name, kindsLost(had.apply(name), left.apply(name))))
+                .filter(loss -> !loss.protection().isEmpty())
+                .toList();
+    }
+
+    /** Unlike an alert, a warning before an edit is cheap, so deny lists and fixed refusals count too. */
+    private static List<String> kindsLost(List<FilterSpec> had, List<FilterSpec> left) {
+        List<Check> remaining = Check.of(left);
+        Stream<String> ofChecks = Check.of(had).stream()
+                .filter(check -> !check.isEnforcedBy(remaining))
+                .map(check -> check.kind() == Check.Kind.ALLOW_LIST ? "allow" : KebabCase.of(check.kind()));
+        Stream<String> ofDenyLists = denials(left).containsAll(denials(had)) ? Stream.empty() : Stream.of("deny");
+        return Stream.concat(ofChecks, ofDenyLists).distinct().toList();
+    }
+
+    /** Returns one filter for each network of each deny list. */
+    private static Set<FilterSpec> denials(List<FilterSpec> filters) {
+        Set<FilterSpec> denials = new HashSet<>();
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof DenySpec list) {
+                for (String network : list.networks()) {
+                    var one = new DenySpec(List.of(network));
+                    denials.add(
+                            filter instanceof ConditionalSpec limited
+                                    ? new ConditionalSpec(limited.when(), limited.unless(), one)
+                                    : one);
+                }
             }
         }
-        return losses;
+        return denials;
     }
 
     @Override
@@ -177,19 +206,23 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     }
 
     private static Function<String, List<Check>> checksIn(Settings settings, Map<String, Definition> inForce) {
+        Function<String, List<Check>> compute = filtersIn(settings, inForce).andThen(Check::of);
+        Map<String, List<Check>> known = new HashMap<>();
+        return name -> known.computeIfAbsent(name, compute);
+    }
+
+    private static Function<String, List<FilterSpec>> filtersIn(Settings settings, Map<String, Definition> inForce) {
         Map<String, Application> definitions = new HashMap<>();
         inForce.forEach((name, definition) -> definitions.put(name, definition.application()));
         settings.definitions().forEach(application -> definitions.put(application.name(), application));
         ApplicationDefaults defaults = settings.defaults();
-        Function<String, List<Check>> compute = name -> Check.of(Optional.ofNullable(definitions.get(name))
+        return name -> Optional.ofNullable(definitions.get(name))
                 .flatMap(defaults::of)
                 .map(ApplicationSettings::filters)
                 .orElseGet(() -> Stream.concat(
                                 defaults.settings().filters().stream(),
                                 defaults.overrideSettings(name).filters().stream())
-                        .toList()));
-        Map<String, List<Check>> known = new HashMap<>();
-        return name -> known.computeIfAbsent(name, compute);
+                        .toList());
     }
 
     private void report(Definition definition, List<Loss> losses) {

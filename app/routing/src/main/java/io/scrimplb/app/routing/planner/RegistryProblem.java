@@ -214,15 +214,15 @@ public enum RegistryProblem implements ProblemCode {
             "{name} is open to everyone",
             "Port {port} is open to all clients, and the application on {source} sees every connection as"
                     + " coming from localhost. This is unsafe if the application trusts local connections.",
-            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
-                    + " port is meant to be public.")),
+            "Restrict access with an allow list (the key 'allow'). If the port is meant to be public, allow the"
+                    + " networks 0.0.0.0/0 and ::/0.")),
     UDP_PORT_MAY_AMPLIFY(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",
             "Port {port} is open to all clients, so attackers can forge the sender address and flood"
                     + " other hosts with the application's responses.",
-            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
-                    + " port is meant to be public.")),
+            "Restrict access with an allow list (the key 'allow'). If the port is meant to be public, allow the"
+                    + " networks 0.0.0.0/0 and ::/0.")),
     AUTH_LOGIN_UNUSABLE(
             lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
     AUTH_NEEDS_HTTP(lockedOut(

@@ -63,8 +63,7 @@ final class RegistryTunnelTest {
         assertThat(cluster.registry.refusals().get(cluster.member("pi").id()))
                 .singleElement()
                 .asString()
-                .endsWith("the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to"
-                        + " be public.");
+                .endsWith("If the port is meant to be public, allow the networks 0.0.0.0/0 and ::/0.");
 
         directly(database(null), http("blog"));
         assertThat(cluster.problems()).isEmpty();

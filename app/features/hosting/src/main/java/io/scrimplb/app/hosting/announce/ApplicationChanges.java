@@ -385,16 +385,24 @@ public final class ApplicationChanges implements MembershipEvents {
         return new Change(name, present, earlier, false);
     }
 
-    /** Like {@link #apply}, for a change from {@link #planReturn}. */
-    synchronized void applyReturn(Change change) throws RefusedException {
+    /**
+     * Like {@link #apply}, for a change from {@link #planReturn}.
+     *
+     * @return one-line notes about the applications that it removes
+     */
+    synchronized List<String> applyReturn(Change change) throws RefusedException {
         if (change.after().applications().isEmpty()) {
             save(change.after(), change.name());
         } else {
             var unused = apply(change);
         }
-        change.names().stream()
-                .filter(name -> change.after().endpoints(name).isEmpty())
-                .forEach(this::finishRemoval);
+        List<String> notes = new ArrayList<>();
+        for (String name : change.names()) {
+            if (change.after().endpoints(name).isEmpty()) {
+                notes.addAll(finishRemoval(name));
+            }
+        }
+        return notes;
     }
 
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {

@@ -37,6 +37,13 @@ public final class ApplicationDocuments {
     /** The current revision of an application's document. */
     public record Stored(DocumentKey key, ObjectNode content, String revision) {}
 
+    /**
+     * Who makes a change, for the history of a document.
+     *
+     * @param comment the reason for the change; may be empty
+     */
+    public record Author(String name, String comment) {}
+
     private final ConfigStore store;
     private final ConfigurationRules rules;
     private final ApplicationChanges changes;
@@ -65,7 +72,7 @@ public final class ApplicationDocuments {
     }
 
     /** Creates or replaces a document that has passed {@link #check}. */
-    void put(String name, ObjectNode content, String author) throws RefusedException {
+    void put(String name, ObjectNode content, Author author) throws RefusedException {
         Optional<Stored> present = find(name);
         if (present.isPresent()) {
             var unused = apply(present.get(), content, author);
@@ -75,7 +82,7 @@ public final class ApplicationDocuments {
     }
 
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
-    public Placement apply(Stored before, ObjectNode content, String author) throws RefusedException {
+    public Placement apply(Stored before, ObjectNode content, Author author) throws RefusedException {
         Application edited = parse(before.key(), content).get(0);
         boolean wasOutdated = changes.checkRewriting(List.of(edited)).isPresent();
         List<NewGuards> newlyGuarded = changes.newGuards(edited);
@@ -131,7 +138,7 @@ public final class ApplicationDocuments {
     }
 
     /** Replaces a document by the file from {@link #plan}, and returns where it is served. Restores the document if it is not served. */
-    public Placement move(Stored before, Change move, String author) throws RefusedException {
+    public Placement move(Stored before, Change move, Author author) throws RefusedException {
         // Until the document is deleted, the file would only compete with it.
         Application asDocument = move.after()
                 .applications()
@@ -168,7 +175,7 @@ public final class ApplicationDocuments {
     }
 
     /** Deletes a document and reopens its application's routes. Returns one-line notes for the user. */
-    public List<String> remove(Stored document, String author) throws RefusedException {
+    public List<String> remove(Stored document, Author author) throws RefusedException {
         save(document.key(), Optional.empty(), document.revision(), author);
         return changes.finishRemoval(document.key().name());
     }
@@ -187,10 +194,16 @@ public final class ApplicationDocuments {
     }
 
     /** Returns the new revision once it is in effect. */
-    String save(DocumentKey key, Optional<ObjectNode> content, String expected, String author) throws RefusedException {
+    String save(DocumentKey key, Optional<ObjectNode> content, String expected, Author author) throws RefusedException {
         try {
             SaveResult saved = rules.save(
-                    store, new Edit(key, content.map(ObjectNode::toString), Optional.of(expected), author, ""));
+                    store,
+                    new Edit(
+                            key,
+                            content.map(ObjectNode::toString),
+                            Optional.of(expected),
+                            author.name(),
+                            author.comment()));
             if (saved.replication().isUnsaved()) {
                 throw new RefusedException(saved.replication().message());
             }

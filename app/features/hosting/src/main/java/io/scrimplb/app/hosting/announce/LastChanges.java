@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.announce;
 
 import io.scrimplb.app.hosting.announce.ApplicationChanges.Change;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
+import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
@@ -53,9 +54,11 @@ public final class LastChanges {
      */
     private record DocumentEdit(Optional<String> before, String after) {}
 
+    /** @param removed whether the change has left the application without a file and a defining document */
     private record Entry(
             String id,
             String application,
+            boolean removed,
             Optional<FileEdit> file,
             Optional<DocumentEdit> definition,
             Optional<DocumentEdit> override) {
@@ -132,6 +135,8 @@ public final class LastChanges {
         var entry = new Entry(
                 UUID.randomUUID().toString().replace("-", ""),
                 application,
+                changes.savedFile(application).isEmpty()
+                        && documents.find(application).isEmpty(),
                 file.map(change -> new FileEdit(
                         String.valueOf(change.before().path().getFileName()),
                         change.before().text(),
@@ -211,9 +216,14 @@ public final class LastChanges {
 
     /** Checks everything that the undo would write, and returns the part that concerns the file. */
     private Optional<Change> checkedFileChange(Entry entry) throws RefusedException {
+        String name = entry.application();
+        if (entry.removed() && rules.isDefined(name)) {
+            throw new RefusedException("the application is defined elsewhere now, so its removal cannot be undone; to"
+                    + " bring it back from another machine, edit it in the console and choose this machine");
+        }
         Optional<String> document = entry.definition().flatMap(DocumentEdit::before);
         if (document.isPresent()) {
-            documents.check(entry.application(), DocumentContent.read(document.get()));
+            documents.check(name, DocumentContent.read(document.get()));
         }
         FileEdit edit = entry.file().orElse(null);
         if (edit == null) {
@@ -223,15 +233,19 @@ public final class LastChanges {
         if (!present.revision().equals(edit.after()) || !present.errors().isEmpty()) {
             throw new RefusedException(present.path() + " has been edited since, so the change cannot be undone");
         }
-        Change change = changes.planReturn(entry.application(), present, edit.before());
+        Change change = changes.planReturn(name, present, edit.before());
         if (entry.definition().isEmpty()) {
             changes.check(change);
         }
         return Optional.of(change);
     }
 
-    /** Undoes a change, and returns when the load balancers serve the result. */
-    public void undo(String id, String author) throws RefusedException {
+    /**
+     * Undoes a change, and waits until the load balancers serve the result.
+     *
+     * @return one-line notes for the user
+     */
+    public List<String> undo(String id, Author author) throws RefusedException {
         Entry entry = find(id);
         String name = entry.application();
         Optional<Change> file = checkedFileChange(entry);
@@ -250,12 +264,13 @@ public final class LastChanges {
             if (file.isPresent()) {
                 changes.save(file.get().after(), name);
             }
-        } else if (replaced.isPresent() && file.isPresent()) {
-            var unused = documents.move(replaced.get(), file.get(), author);
-        } else if (replaced.isPresent()) {
-            var unused = documents.remove(replaced.get(), author);
-        } else {
-            changes.applyReturn(file.orElseThrow());
+            return List.of();
         }
+        if (replaced.isEmpty()) {
+            return changes.applyReturn(file.orElseThrow());
+        }
+        return file.isPresent()
+                ? documents.move(replaced.get(), file.get(), author).notes()
+                : documents.remove(replaced.get(), author);
     }
 }

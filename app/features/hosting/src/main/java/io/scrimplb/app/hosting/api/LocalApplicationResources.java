@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments;
+import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.hosting.announce.LastChanges;
 import io.scrimplb.app.model.application.Application;
@@ -26,6 +27,7 @@ import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
@@ -318,15 +320,9 @@ public final class LocalApplicationResources {
             return validated();
         }
         if (move.isPresent()) {
-            return saved(
-                    request,
-                    move.get(),
-                    documents
-                            .orElseThrow()
-                            .move(before, move.get(), request.caller().author()));
+            return saved(request, move.get(), documents.orElseThrow().move(before, move.get(), authorOf(request)));
         }
-        Placement served =
-                documents.orElseThrow().apply(before, content, request.caller().author());
+        Placement served = documents.orElseThrow().apply(before, content, authorOf(request));
         return Reply.json(200, new Added(Optional.empty(), served.urls(), served.localHttps(), served.notes(), place));
     }
 
@@ -378,10 +374,17 @@ public final class LocalApplicationResources {
         Optional<ApplicationChanges.Change> file = changes.since(name, fileBefore);
         Optional<String> id =
                 documentsBefore.flatMap(before -> history.orElseThrow().remember(before, file));
+        String comment = UntrustedText.printable(authorOf(request).comment());
         for (Change change : file.map(LocalApplicationResources::describe).orElse(List.of())) {
-            reply = reply.withChange(change.subject().equals(name) ? change.withRevision(id.orElse("")) : change);
+            Change explained = comment.isEmpty() ? change : change.withDetail(comment);
+            reply = reply.withChange(change.subject().equals(name) ? explained.withRevision(id.orElse("")) : change);
         }
         return id.isPresent() ? reply.with("Link", "<" + undoPath(id.get()) + ">; rel=\"undo\"") : reply;
+    }
+
+    private static Author authorOf(AdminRequest request) {
+        return new Author(
+                request.caller().author(), request.parameter("comment").orElse(""));
     }
 
     /** Describes the change of a file for the named application, and for each other one that it affects. */
@@ -421,9 +424,9 @@ public final class LocalApplicationResources {
             }
             String name = known.applicationOf(id);
             return recorded(request, name, () -> {
-                known.undo(id, request.caller().author());
+                List<String> notes = known.undo(id, authorOf(request));
                 log.info("{} has undone the last change to {}", request.caller().name(), name);
-                return Reply.jsonLine(200, new Done("undone", List.of()));
+                return Reply.jsonLine(200, new Done("undone", notes));
             });
         });
     }
@@ -440,8 +443,7 @@ public final class LocalApplicationResources {
         Stored stored = document(name);
         Optional<List<String>> notes = stored == null
                 ? changes.remove(name)
-                : Optional.of(
-                        documents.orElseThrow().remove(stored, request.caller().author()));
+                : Optional.of(documents.orElseThrow().remove(stored, authorOf(request)));
         if (notes.isEmpty()) {
             return UNKNOWN;
         }

@@ -18,8 +18,10 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -80,8 +82,7 @@ public final class FleetResources {
 
     private JsonNode application(AdminRequest request) throws RequestRefusedException {
         return overview.application(Readings.limited("a name", request.variable("name")), Readings.span(request, DAY))
-                .orElseThrow(() -> new RequestRefusedException(
-                        404, "there is no application with that name; GET /api/v1/applications lists them"));
+                .orElseThrow(() -> new RequestRefusedException(404, "there is no application with that name"));
     }
 
     private JsonNode certificates(AdminRequest request) throws RequestRefusedException {
@@ -157,12 +158,29 @@ public final class FleetResources {
                 Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
                 Readings.text(request, "object"));
         ObjectNode answer = fleet.read(FleetPart.EVENTS, Json.text(query)).deepCopy();
-        for (JsonNode event : answer.path(FleetPart.EVENTS.label())) {
+        offerUndo(answer.path(FleetPart.EVENTS.label()), request.caller());
+        return answer;
+    }
+
+    /**
+     * Offers only the last change to an application. Undoing an earlier one alone could give a combination that never
+     * existed, such as a private target without the password that was removed later.
+     */
+    private void offerUndo(JsonNode events, Caller caller) {
+        Map<String, Optional<String>> lastByApplication = new HashMap<>();
+        for (int i = events.size() - 1; i >= 0; i--) {
+            ObjectNode event = (ObjectNode) events.get(i);
             if (event.has("revision")) {
-                undoPath.apply(event.path("revision").asText(), request.caller())
-                        .ifPresent(path -> ((ObjectNode) event).put("undo", path));
+                Optional<String> path = undoPath.apply(event.path("revision").asText(), caller);
+                String application = event.path("application").asText();
+                // One change may have several events, which then share the path.
+                if (application.isEmpty()
+                        || lastByApplication
+                                .computeIfAbsent(application, name -> path)
+                                .equals(path)) {
+                    path.ifPresent(offered -> event.put("undo", offered));
+                }
             }
         }
-        return answer;
     }
 }

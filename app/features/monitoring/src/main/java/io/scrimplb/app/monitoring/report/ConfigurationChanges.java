@@ -42,7 +42,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
                         target(current.key()),
-                        text(before.content(current.key()), current),
+                        text(before.revision(current.key()), current),
                         current.id()));
             }
             if (before != null) {
@@ -93,15 +93,19 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
      * Only the document that defines an application adds or removes it; any other merely changes its subject. A comment
      * takes the place of the summary, because it knows the purpose of the change.
      */
-    private static String text(Optional<String> before, Revision revision) {
+    private static String text(Optional<Revision> seen, Revision revision) {
+        Optional<String> before = seen.flatMap(Revision::content);
+        // A load balancer that was away has missed revisions, and so cannot tell what the last one has changed.
+        boolean follows = seen.map(last -> revision.parents().contains(last.id()))
+                .orElse(revision.parents().isEmpty());
         boolean isDefinition = revision.key().kind().equals(DocumentSchema.STATIC_BACKENDS);
         JsonNode after = keysOf(revision.content());
         String action = "changed";
-        String summary = ChangeSummary.between(keysOf(before), after);
+        String summary = follows ? ChangeSummary.between(keysOf(before), after) : "";
         if (revision.content().isEmpty() && isDefinition) {
             action = "removed";
             summary = "";
-        } else if (before.isEmpty() && isDefinition) {
+        } else if (follows && before.isEmpty() && isDefinition) {
             action = "added";
             summary = ChangeSummary.ofNew(after);
         }

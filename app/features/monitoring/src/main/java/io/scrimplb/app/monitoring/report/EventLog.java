@@ -81,6 +81,7 @@ public final class EventLog {
     private final Map<String, Integer> kinds = new HashMap<>();
 
     private long added;
+    private long addedAtLastRevision;
     private Map<String, String> titles = Map.of();
 
     public EventLog(Clock clock) {
@@ -91,6 +92,9 @@ public final class EventLog {
     public synchronized void add(ClusterEvent event) {
         append(now(), event);
         added++;
+        if (!event.revision().isEmpty()) {
+            addedAtLastRevision = added;
+        }
     }
 
     /**
@@ -157,6 +161,11 @@ public final class EventLog {
     /** Returns a counter that increases with each change to the log. */
     synchronized long added() {
         return added;
+    }
+
+    /** Returns whether a change that can be undone was logged after {@link #added} returned the given count. */
+    synchronized boolean hasRevisionAfter(long count) {
+        return addedAtLastRevision > count;
     }
 
     /** Returns the time of the newest event. */

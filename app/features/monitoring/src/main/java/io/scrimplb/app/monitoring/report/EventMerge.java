@@ -51,7 +51,8 @@ final class EventMerge {
             Merged first = latest.get(text(seen.event));
             if (first != null
                     && !first.loadBalancers.contains(seen.loadBalancer)
-                    && seen.event.time().isBefore(first.event.time().plus(SAME))) {
+                    && (hasRevision(seen.event)
+                            || seen.event.time().isBefore(first.event.time().plus(SAME)))) {
                 first.loadBalancers.add(seen.loadBalancer);
             } else {
                 Merged added = new Merged(seen.event, new ArrayList<>(List.of(seen.loadBalancer)));
@@ -68,6 +69,11 @@ final class EventMerge {
     private static String text(EventLog.Listed event) {
         String kind = event.kind();
         String what = kind + '\n' + event.object() + event.revision();
-        return FailureEvents.KINDS.contains(kind) ? what : what + '\n' + event.message();
+        return hasRevision(event) || FailureEvents.KINDS.contains(kind) ? what : what + '\n' + event.message();
+    }
+
+    /** A revision identifies a change, even if a load balancer that was away has learnt of it much later. */
+    private static boolean hasRevision(EventLog.Listed event) {
+        return !event.revision().isEmpty();
     }
 }

@@ -92,6 +92,7 @@ public final class FleetMonitor implements Feature {
         worker.repeat(INTERVAL, () -> {
             checks.run();
             poll();
+            saved.saveChanges(System.nanoTime());
         });
         worker.repeat(history.untilNextSample(), history::untilNextSample, this::sample);
     }

@@ -107,6 +107,13 @@ public final class SavedHistory {
         }
     }
 
+    /** Saves the events at once if one of them is the way to undo a change. Call this every second. */
+    synchronized void saveChanges(long nowNanos) {
+        if (state == State.OPEN && events.hasRevisionAfter(savedEvents)) {
+            saveEvents(nowNanos);
+        }
+    }
+
     private void saveEvents(long nowNanos) {
         long added = events.added();
         if (added != savedEvents) {

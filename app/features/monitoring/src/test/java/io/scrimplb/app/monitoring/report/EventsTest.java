@@ -64,6 +64,20 @@ final class EventsTest {
     }
 
     @Test
+    void aChangeIsListedOnceEvenIfALoadBalancerLearnsOfItMuchLater() {
+        var change = new ClusterEvent(
+                ClusterEvent.Severity.INFO, "configuration-changed", ClusterEvent.Target.named("blog"), "added", "r1");
+        var early = new EventLog(Clock.fixed(Instant.EPOCH.plusSeconds(1), ZoneOffset.UTC));
+        var late = new EventLog(Clock.fixed(Instant.EPOCH.plusSeconds(3600), ZoneOffset.UTC));
+        early.add(change);
+        late.add(new ClusterEvent(change.severity(), change.kind(), change.target(), "changed", "r1"));
+
+        assertThat(EventMerge.merge(Map.of("a", early.since(ALL_EVENTS), "b", late.since(ALL_EVENTS)), ALL_EVENTS))
+                .extracting(merged -> merged.event().message())
+                .containsExactly("added");
+    }
+
+    @Test
     void anEventKeepsTheTitleOfItsApplicationWhetherThatIsComingPresentOrGone() {
         EventLog log = new EventLog(new TestClock());
         ClusterEvent.Target cloud = ClusterEvent.Target.ofApplication("cloud");
@@ -155,6 +169,20 @@ final class EventsTest {
 
         assertThat(fleet.get("lb-a").events.since(ALL_EVENTS).findValuesAsText("message"))
                 .containsExactly("changed by bob: less load");
+    }
+
+    @Test
+    void aLoadBalancerThatHasMissedRevisionsDoesNotGuessWhatTheLastOneChanged() {
+        var key = new DocumentKey("static-backends", "nas");
+        Revision added = Revision.of(key, List.of(), Optional.of("{\"port\": 80}"), "alice", Instant.EPOCH, "");
+        Revision changed = Revision.of(key, List.of(added), Optional.of("{\"port\": 81}"), "bob", Instant.EPOCH, "");
+        ConfigurationChanges changes = new ConfigurationChanges(fleet.get("lb-a").events);
+        changes.accept(Configuration.EMPTY);
+
+        changes.accept(Configuration.EMPTY.with(changed));
+
+        assertThat(fleet.get("lb-a").events.since(ALL_EVENTS).findValuesAsText("message"))
+                .containsExactly("changed by bob");
     }
 
     private static Revision revision(String id, String author, String comment) {

@@ -130,6 +130,23 @@ final class SavedHistoryTest {
     }
 
     @Test
+    void aCrashKeepsTheEventOfAChangeWithoutWaitingForTheNextSave() {
+        Run first = new Run(false).sample(Duration.ZERO);
+        var changes = new ConfigurationChanges(first.balancer.events);
+        changes.accept(Configuration.EMPTY);
+        changes.accept(changed("r1"));
+        first.saved.saveChanges(1);
+        first.disk.runDue();
+        first.kill();
+
+        Run second = new Run(false);
+        var all = new EventQuery(Instant.EPOCH, Integer.MAX_VALUE, "");
+        assertThat(second.balancer.events.since(all).findValuesAsText("revision"))
+                .containsExactly("r1");
+        second.stop();
+    }
+
+    @Test
     void aStopKeepsCountsChartsAndEventsWithTheirRevisions() {
         Run first = new Run(false).serve(3).sample(Duration.ZERO).serve(1);
         var changes = new ConfigurationChanges(first.balancer.events);

@@ -144,7 +144,7 @@ paths:
       parameters:
         - name: revision
           in: query
-          description: By default, the revision before the last change
+          description: By default, the revision before the last change, which is refused if another application has taken its routes
           schema: {$ref: "#/components/schemas/RevisionId"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
@@ -343,7 +343,7 @@ components:
     Comment:
       name: comment
       in: query
-      description: Reason for the change, recorded in the history
+      description: Reason for the change. Its event shows this in place of the changed keys
       schema: {type: string}
       example: more load than expected
   responses:
@@ -417,7 +417,7 @@ components:
         required: [application, protection]
         properties:
           application: {type: string}
-          protection: {type: array, items: {type: string, enum: [password, login, client-certificate, allow]}}
+          protection: {type: array, items: {type: string, enum: [password, login, client-certificate, allow, deny, refusal]}}
     Changes:
       type: array
       items:

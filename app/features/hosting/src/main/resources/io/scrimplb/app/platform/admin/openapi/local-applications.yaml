@@ -29,6 +29,7 @@ paths:
         settings change. Requires the admin-token or an operator's session. A directory, list file, socket or unit can be set
         only through the Unix socket
       parameters:
+        - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
       requestBody:
         required: true
@@ -70,6 +71,7 @@ paths:
       summary: Replace the text of an application's file, as scrimp edit does. Returns 422 and changes nothing if the text is invalid
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
+        - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
       requestBody:
         required: true
@@ -89,6 +91,7 @@ paths:
       summary: Remove an application from its file. Returns 409 if the application is defined by a label, a flag or the configuration file
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
+        - {$ref: "#/components/parameters/Comment"}
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
@@ -118,7 +121,17 @@ paths:
         - {name: id, in: path, required: true, schema: {type: string}, description: "The change's event and its Link header have the whole path", example: 0d4e0c1f6b7a4c55a1b2c3d4e5f60718}
         - {$ref: "#/components/parameters/DryRun"}
       responses:
-        "200": {$ref: "#/components/responses/LocalChange"}
+        "200":
+          description: The change was undone. With dry-run, that was only checked
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [message]
+                properties:
+                  message: {type: string}
+                  notes: {type: array, items: {type: string}}
+                  lost-protection: {$ref: "#/components/schemas/LostProtection"}
         default: {$ref: "#/components/responses/Error"}
 components:
   responses:
@@ -137,4 +150,3 @@ components:
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
               defined-in: {type: string, description: The file that was written}
-              lost-protection: {$ref: "#/components/schemas/LostProtection"}
