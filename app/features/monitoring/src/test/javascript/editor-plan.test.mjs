@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { serve } from './page.mjs';
-import { save } from './changes.js';
+import { write } from './changes.js';
+import { prepareMove } from './editor-move.js';
 import { load, plan } from './editor-plan.js';
 
 const OWNER = { owner: true, role: 'operator' };
@@ -12,7 +13,7 @@ const OPEN = { defined: {}, overriding: {}, 'in-force': {}, replaced: [] };
 
 const COMMON = {
   'GET session': OWNER,
-  'GET machines': { machines: [{ name: 'vps', role: 'load-balancer', self: true }] },
+  'GET machines': { machines: [{ name: 'vps', role: 'load-balancer', self: true, member: 'm1' }] },
   'GET containers': { containers: [] },
   'GET applications': { applications: [] },
   'GET config': { documents: [] },
@@ -144,8 +145,8 @@ async function writesFor(changes, answers) {
     [`${TO_FILE}?dry-run=true`]: {},
     ...answers,
   });
-  await save(steps, 'Saved').catch(error => writes.push(error.message));
-  return writes;
+  await write(steps).catch(error => writes.push({ call: error.message }));
+  return writes.map(({ call }) => call);
 }
 
 test('new protection is written before the new target', async () => {
@@ -165,4 +166,62 @@ test('nothing is written if any of the writes is invalid', async () => {
   const refusal = new Response('the port is wrong', { status: 422 });
 
   assert.deepEqual(await writesFor(BOB, { [`${TO_FILE}?dry-run=true`]: refusal }), ['the port is wrong']);
+});
+
+test('the undo of several writes takes them back in the opposite order', async () => {
+  const steps = await stepsFor('wiki', SPLIT, { target: '4000', ...BOB });
+  const undo = new Response('{}', { headers: { Link: '</api/v1/local-changes/1/undo>; rel="undo"' } });
+  serve({ [TO_OVERRIDE]: {}, [TO_FILE]: undo, [`${TO_OVERRIDE}&dry-run=true`]: {}, [`${TO_FILE}?dry-run=true`]: {} });
+
+  assert.deepEqual(placesOf(await write(steps).then(({ undoSteps }) => undoSteps)), [
+    'local-changes/1/undo',
+    'config/applications/wiki/revert',
+  ]);
+});
+
+test('a password that a filter of the file sets is replaced in the override', async () => {
+  const steps = await stepsFor('wiki', { ...existing({ password: ANNA }), ...inFile() }, BOB);
+
+  assert.deepEqual(placesOf(steps), ['applications/wiki']);
+});
+
+test('several addresses go into the file as a list', async () => {
+  const [{ body }] = await stepsFor('wiki', { ...existing(), ...inFile() }, { target: '10.0.0.1:80, 10.0.0.2:80' });
+
+  assert.deepEqual(body.settings, { port: null, address: ['10.0.0.1:80', '10.0.0.2:80'] });
+});
+
+test('for another machine, only the settings are saved, even if its address is local there', async () => {
+  const steps = await stepsFor(null, IS_LOCAL, { ...LOOPBACK, machine: 'home' });
+
+  assert.deepEqual(placesOf(steps), ['applications/wiki']);
+});
+
+/** Prepares the move of the application file wiki, and returns the requests that change something. */
+async function writesOfMove(keys) {
+  const comment = 'comment=settings+prepared+for+a+move';
+  const writes = serve({
+    ...COMMON,
+    ...existing(keys),
+    ...inFile(keys),
+    'GET effective-config/wiki/definition': { keys: {}, kind: 'file', member: 'm1' },
+    'GET definitions?application=wiki': { applications: [] },
+    [`PATCH config/applications/wiki?${comment}`]: {},
+    [`POST local-applications?${comment}`]: {},
+  });
+  const start = await load('wiki', OWNER);
+  await prepareMove({ ...start.values, machine: 'home' }, start, new Map(), OWNER);
+  return writes.map(({ call, body }) => [call.replace(/\?.*/, ''), body.settings ?? body]);
+}
+
+test('a move puts the password into the override before it takes it out of the file', async () => {
+  assert.deepEqual(await writesOfMove({ password: ANNA }), [
+    ['PATCH config/applications/wiki', { password: ANNA, replace: ['password'] }],
+    ['POST local-applications', { password: null }],
+    ['PATCH config/applications/wiki', { replace: null }],
+  ]);
+});
+
+test('a move leaves the password in the definition if it would act differently in the override', async () => {
+  assert.deepEqual(await writesOfMove({ password: ANNA, 'strip-prefix': 'true' }), []);
 });

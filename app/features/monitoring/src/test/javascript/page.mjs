@@ -22,13 +22,13 @@ globalThis.CustomEvent ??= class extends Event {
  * Answers the console's requests from now on.
  *
  * @param answers maps 'METHOD path' to the answer, which is a Response or its JSON. Anything else gets 404
- * @returns the list to which the requests that change something are added, as 'METHOD path'
+ * @returns the list to which the requests that change something are added, each with its call and its body
  */
 export function serve(answers) {
   const changes = [];
-  globalThis.fetch = async (url, { method }) => {
+  globalThis.fetch = async (url, { method, body }) => {
     const call = `${method} ${url.replace('/api/v1/', '')}`;
-    if (method !== 'GET' && !call.includes('dry-run')) changes.push(call);
+    if (method !== 'GET' && !call.includes('dry-run')) changes.push({ call, body: body && JSON.parse(body) });
     const answer = answers[call];
     if (!answer) return new Response('not found', { status: 404 });
     const headers = { 'Content-Type': 'application/json', ETag: '"1"' };

@@ -201,6 +201,26 @@ class ManagingSitesIT {
     }
 
     @Test
+    void theFormerDomainOfAProtectedSiteBecomesARedirectWithoutATerminal() throws Exception {
+        addProtected("renamed");
+        machine.send("PATCH", "config/static-backends/renamed", "{\"domains\": \"docs.test\"}");
+        awaitStatus("renamed", 503);
+        go("add");
+        browser.type("[name=domains]", "renamed.test");
+        browser.click("[name=place][value=redirect]");
+        browser.type("[name=location]", "http://docs.test");
+        browser.press("Add application");
+
+        browser.press("Forget http://renamed.test");
+        browser.awaitText("dialog", "password");
+        browser.press("Forget");
+        awaitStatus("renamed", 404);
+        browser.press("Add application");
+
+        awaitStatus("renamed", 308);
+    }
+
+    @Test
     void removingALabelledContainerSaysWhereItIsDefinedAndOffersToTakeItOffline() throws Exception {
         engine.run(ScriptedEngine.container("git", "127.0.0.1", machine.application(), "scrimp.domains=git.test"));
         awaitStatus("git", 200);

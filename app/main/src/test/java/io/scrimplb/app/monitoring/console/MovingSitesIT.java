@@ -52,6 +52,7 @@ class MovingSitesIT {
     private Browser browser;
     private String admin;
     private String clusterAddress;
+    private String formOfMove;
 
     @BeforeEach
     void start() throws Exception {
@@ -88,6 +89,7 @@ class MovingSitesIT {
             assertServedOnlyBy("home");
 
             move("", "server again");
+            assertThat(formOfMove).as("what the backend has set").contains("error-pages", "$HOME");
             paste("#removal", "home");
             browser.awaitText("#paste", "has moved to this machine");
             assertServedOnlyBy("server again");
@@ -145,6 +147,84 @@ class MovingSitesIT {
         });
     }
 
+    @Test
+    void aCommandThatAnEditHasOutdatedIsWithdrawnAndRemovesNothing() throws Exception {
+        join("home");
+        addCloud("\"password\": \"%s\", \"filters\": [{\"deny\": \"192.0.2.1\"}]".formatted(USER));
+        move("home", "home");
+        browser.awaitText("#command", "--settings");
+
+        send("POST", "local-applications", "{\"application\": \"cloud\", \"settings\": {\"allow\": \"127.0.0.1\"}}");
+
+        browser.awaitText("#paste", "has been changed since");
+        assertThat(browser.text("#command")).isEmpty();
+        move("home", "home");
+        paste("#command", "home");
+        browser.awaitText("#paste", "has moved to home");
+        assertThat(send("GET", "effective-config/cloud", "")).contains("127.0.0.1", "192.0.2.1");
+    }
+
+    @Test
+    void aDefinitionThatTheNewMachineHadBeforeDoesNotEndTheMove() throws Exception {
+        Files.writeString(
+                Files.createDirectories(directory.resolve("home/apps.d")).resolve("cloud.yaml"),
+                "{port: %d, listen-port: %d, domains: cloud.test}".formatted(application("home"), port));
+        join("home");
+        addCloud("\"body-bytes\": \"7m\"");
+
+        move("home", "home");
+        browser.awaitText("#paste", "already");
+        assertThat(send("GET", "local-applications/cloud", "")).contains("7m");
+        paste("#command", "home");
+        browser.press("I have done that");
+
+        browser.awaitText("#paste", "has moved to home");
+        assertThat(send("GET", "effective-config/cloud", "")).contains("7m");
+    }
+
+    @Test
+    void aSiteDoesNotMoveWhileAnotherMachinesDefinitionHidesItsOwn() throws Exception {
+        addCloud("\"allow\": \"127.0.0.1\", \"filters\": [{\"deny\": \"192.0.2.1\"}]");
+        Path rival = Files.writeString(
+                Files.createDirectories(directory.resolve("home/apps.d")).resolve("cloud.yaml"),
+                "{port: %d, listen-port: %d, domains: cloud.test, allow: 127.0.0.0/8}"
+                        .formatted(application("home"), port));
+        join("home");
+        Waiting.until("home serves the site", () -> askAsAnna().endsWith("home"));
+
+        move("home", "home");
+        browser.awaitText("form [role=alert]", "is also defined");
+        assertThat(send("GET", "local-applications/cloud", "")).contains("192.0.2.1");
+
+        Files.delete(rival);
+        Waiting.until("home is gone", () -> !send("GET", "definitions", "").contains("home"));
+        browser.press("Move to");
+        browser.awaitText("#command", "192.0.2.1");
+    }
+
+    @Test
+    void theFirstSiteOfANewMachineIsSavedThere() throws Exception {
+        browser.open(admin + "/#/add");
+        browser.type("[name=domains]", "cloud.test");
+        browser.click("[name=machine] [value='(new)']");
+        browser.click("[name=place][value=local]");
+        browser.type("[name=target]", String.valueOf(application("attic")));
+        browser.press("Save and show the command");
+        browser.awaitText("#paste", "Waiting for the machine");
+        assertThat(browser.text("#command")).doesNotContain("--app");
+
+        join("attic");
+        paste("#command", "attic");
+
+        browser.awaitText("#paste", "cloud.test has appeared");
+        assertThat(directory.resolve("attic/apps.d/cloud.yaml")).exists();
+    }
+
+    private void addCloud(String settings) throws Exception {
+        send("POST", "local-applications", """
+                {"application": "cloud=%d@%d,cloud.test", "settings": {%s}}""".formatted(application("server"), port, settings));
+    }
+
     /** Starts a backend in a directory of its own, which also has the jar. */
     private void join(String machine) throws Exception {
         String invitation = Json.parse(send("POST", "invitations", """
@@ -178,6 +258,7 @@ class MovingSitesIT {
         browser.open(admin + "/#/apps/cloud/edit");
         browser.click("[name=machine] [value='" + machine + "']");
         browser.type("[name=target]", String.valueOf(application(answer)));
+        formOfMove = browser.text("form");
         browser.press("Move to");
     }
 

@@ -1,5 +1,5 @@
 // The dialogs in which an operator changes one thing.
-import { applicationPath, filePath, read, readDocument, readFile, send, withQuery } from './api.js';
+import { applicationPath, filePath, read, readDocument, readFile, readPlaces, send } from './api.js';
 import { ask, change } from './changes.js';
 import { instanceName, isHttp } from './facts.js';
 import { list, plural } from './format.js';
@@ -238,8 +238,7 @@ export const OfflineButton = ({ application }) => html`
 async function presentPlaces({ name, endpoints }) {
   const away = (await read('machines')).machines.filter(machine => machine.state === 'away');
   if (endpoints.every(endpoint => away.some(machine => machine.name === endpoint.machine))) return [];
-  const { applications } = await read(withQuery('definitions', { application: name }));
-  return applications.flatMap(definition => definition['defined-in'].map(({ place }) => place));
+  return readPlaces(name);
 }
 
 /** Only an owner's removal also drops the definitions of absent machines. */
@@ -248,21 +247,24 @@ export const remove = reading(
     const { name } = application;
     const document = `static-backends/${name}`;
     const isOurs = (await readDocument(document)).content || (owner && (await readFile(name)));
-    const places = isOurs ? [] : await presentPlaces(application);
+    const places = await presentPlaces(application);
     if (!isOurs && (places.length || !owner))
       return takeOffline(application, {
         title: `${titleOf(application)} cannot be removed here`,
-        text: `It is defined in ${list(places) || 'a file or by labels'}. Delete the definition there, such as
-          the labels of its container. Until then, you can take it offline.`,
+        text: `It is defined in ${list(places) || 'a file or by labels'}. Delete that file, flag or label
+          there. Until then, you can take it offline.`,
       });
+    const isShared = places.length > 1;
     return change({
       title: `Remove ${titleOf(application)}?`,
-      text: 'The application itself keeps running, but visitors no longer reach it. You can undo this.',
+      text: isShared
+        ? `It is defined in ${list(places)}. Only the entry of this load balancer is removed, so the site stays online.`
+        : 'The application itself keeps running, but visitors no longer reach it. You can undo this.',
       action: `Remove ${titleOf(application)}`,
       danger: true,
       step: () => ({
         method: 'DELETE',
-        done: `${titleOf(application)} was removed`,
+        done: `${isShared ? 'One entry of ' : ''}${titleOf(application)} was removed`,
         ...(owner ? { path: filePath(name) } : { document }),
       }),
       onDone: () => {

@@ -143,6 +143,16 @@ export const filePath = name => `local-applications/${encodeURIComponent(name)}`
 /** @param {string} name */
 export const readAccess = name => read(`effective-config/${encodeURIComponent(name)}/access`);
 
+/**
+ * Where the instances of an application are defined, in words.
+ *
+ * @param {string} name
+ */
+export async function readPlaces(name) {
+  const { applications } = await read(withQuery('definitions', { application: name }));
+  return applications.flatMap(definition => definition['defined-in'].map(({ place }) => place));
+}
+
 /** @param {string} name */
 export const readDefinition = name => read(`effective-config/${encodeURIComponent(name)}/definition`);
 

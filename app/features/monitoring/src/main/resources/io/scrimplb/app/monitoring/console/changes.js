@@ -17,7 +17,7 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
  * @property {string} [path] that of the document by default
  * @property {object | string} [body]
  * @property {Query} [query]
- * @property {string} [comment] for the document's history and event, if the changed keys do not tell the purpose
+ * @property {string} [comment] for its event, if the changed keys do not tell the purpose
  * @property {string | null} [revision] the step fails if the document has another one by now
  */
 
@@ -79,10 +79,30 @@ async function inSafeOrder(steps) {
  *
  * @param {Api.Change} answer
  */
-function remarksOf({ notes, missing, message }) {
+export function remarksOf({ notes, missing, message }) {
   if (notes) return notes;
   const isSavedEverywhere = missing ? Object.keys(missing).length === 0 : message === 'saved';
   return message && !isSavedEverywhere ? [message] : [];
+}
+
+/**
+ * Makes a change.
+ *
+ * @param {Step[]} steps
+ * @returns {Promise<{ remarks: string[], undoSteps: Step[] }>} there are no steps unless all of it can be undone
+ */
+export async function write(steps) {
+  /** @type {Step[]} */
+  const undoSteps = [];
+  /** @type {string[]} */
+  const remarks = [];
+  for (const step of steps.length > 1 ? await inSafeOrder(steps) : steps) {
+    const { content, revision, undoPath } = await perform(step, { comment: step.comment });
+    const path = undoPath ? relativePath(undoPath) : step.document && `${documentPath(step.document)}/revert`;
+    if (path) undoSteps.unshift({ method: 'POST', path, revision });
+    remarks.push(...remarksOf(content));
+  }
+  return { remarks: [...new Set(remarks)], undoSteps: undoSteps.length === steps.length ? undoSteps : [] };
 }
 
 /**
@@ -92,29 +112,14 @@ function remarksOf({ notes, missing, message }) {
  * @param {string} done the sentence that says what has happened
  */
 export async function save(steps, done) {
-  /** @type {(Step | null)[]} */
-  const reverse = [];
-  const remarks = new Set();
-  try {
-    for (const step of steps.length > 1 ? await inSafeOrder(steps) : steps) {
-      const { content, revision, undoPath } = await perform(step, { comment: step.document && step.comment });
-      const path = undoPath ? relativePath(undoPath) : step.document && `${documentPath(step.document)}/revert`;
-      reverse.unshift(path ? { method: 'POST', path, revision } : null);
-      for (const remark of remarksOf(content)) remarks.add(remark);
-    }
-  } finally {
-    refresh();
-  }
-  const undoSteps = reverse.filter(Boolean);
-  notify(
-    [done, ...remarks].map(sentence).join(' '),
-    undoSteps.length === steps.length ? () => undo(undoSteps, done) : null,
-  );
+  const { remarks, undoSteps } = await write(steps).finally(refresh);
+  notify([done, ...remarks].map(sentence).join(' '), undoSteps.length ? () => undo(undoSteps, done) : null);
 }
 
 /** @param {Api.LostProtection[number]} loss */
 function describeLoss({ application, protection }) {
-  return `${titleOf(application)} will lose its ${list(protection.map(kind => PROTECTION[kind].toLowerCase()))}.`;
+  const kinds = protection.map(kind => (kind === 'refusal' ? 'fixed refusal' : PROTECTION[kind].toLowerCase()));
+  return `${titleOf(application)} will lose its ${list(kinds)}.`;
 }
 
 /**

@@ -45,6 +45,19 @@ const RouteTable = ({ routes }) => html`
   ]} />`;
 
 /**
+ * Offers the closed routes for which a refusal prints the command that reopens them.
+ *
+ * @param {{ refusal: string }} props
+ */
+export function Reopening({ refusal }) {
+  const named = refusal.match(/(?<=scrimp reopen )[^\s']+/g) ?? [];
+  const routes = useClosedRoutes().filter(({ url }) => named.some(one => one === url));
+  return (
+    routes.length > 0 && html`<p>You can also do that here, and then save again.</p><${RouteTable} routes=${routes} />`
+  );
+}
+
+/**
  * The closed routes that keep an application from being served.
  *
  * @param {RoutesProps} props

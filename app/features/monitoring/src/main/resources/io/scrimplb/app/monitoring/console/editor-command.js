@@ -1,11 +1,12 @@
 // The last step for an application on another machine: the commands, and what has happened since.
-import { applicationPath } from './api.js';
-import { save } from './changes.js';
+import { applicationPath, read } from './api.js';
+import { write } from './changes.js';
 import { quoted } from './format.js';
 import { Invitation, Progress } from './machines.js';
 import { applicationOf, Problems } from './overview.js';
 import { addArguments, composeLabels } from './remote-command.js';
 import { listOf, machineKey } from './settings.js';
+import { titleOf } from './titles.js';
 import {
   applicationLink,
   Card,
@@ -19,7 +20,7 @@ import {
   useState,
 } from './ui.js';
 
-/** @import { Former } from './editor-move.js' */
+/** @import { Former, OwnDefinition } from './editor-move.js' */
 /** @import { Wanted } from './remote-command.js' */
 
 /**
@@ -82,22 +83,34 @@ function Removal({ name, former: { kind, member, place }, machines }) {
 }
 
 /**
- * Removes the old definition once the new one serves.
+ * Removes the old definition once the new one serves, unless it has been edited since the command was made from it.
  *
- * @param {Former | undefined} former
+ * @param {OwnDefinition | undefined} own
  * @param {boolean} hasArrived
  */
-function useRemoval(former, hasArrived) {
+function useRemoval(own, hasArrived) {
   const [state, setState] = useState(/** @type {{ isDone?: boolean, error?: Error }} */ ({}));
+  const present = useResource(own && !state.isDone ? own.path : null, 2000).data;
+  /** @param {unknown} content */
+  const differs = content => JSON.stringify(content) !== own?.content;
+  /** @param {string} path */
+  async function remove(path) {
+    if (differs(await read(path))) return;
+    await write([{ method: 'DELETE', path, comment: 'only the old entry, after the move to another machine' }]);
+    setState({ isDone: true });
+  }
   useEffect(() => {
-    if (!hasArrived || !former?.removal || state.isDone) return;
-    save([former.removal], 'The old entry was removed').then(
-      () => setState({ isDone: true }),
-      error => setState({ error }),
-    );
+    if (own && hasArrived && !state.isDone) remove(own.path).catch(error => setState({ error }));
   }, [hasArrived]);
-  return state;
+  return { ...state, isOutdated: !state.isDone && Boolean(present) && differs(present) };
 }
+
+/** @param {{ name: string, machine?: Api.Machine, isPasted: boolean }} props */
+const Outdated = ({ name, machine, isPasted }) => html`
+  <p class="caution" role="status">${titleOf(name)} has been changed since the command was made, so the move has
+    stopped. ${isPasted && 'The new entry has the old settings. Remove it with this command.'}
+    ${' '}Then <a href=${applicationLink(name)}>open the site</a>, and move it again.</p>
+  ${isPasted && machine && html`<${Pasted} id="removal" machine=${machine} text="remove ${quoted(name)}" />`}`;
 
 /** @param {Prepared & { machines: Api.Machine[] }} props the machines are those that were there before */
 export function Command({ wanted, machine: key, invitation, former, machines: before }) {
@@ -112,29 +125,40 @@ export function Command({ wanted, machine: key, invitation, former, machines: be
   );
   const endpoints = application?.endpoints ?? [];
   const arrived = endpoints.filter(one => machine?.member && one.member === machine.member);
-  const hasArrived = arrived.some(one => one.state === 'fit');
-  const removal = useRemoval(former, hasArrived);
-  const hasMoved = hasArrived && arrived.length === endpoints.length && (removal.isDone || !former?.removal);
+  // A definition that was there before says nothing about whether the command has been run.
+  const [isConfirmed, setConfirmed] = useState(!former?.own?.hasTwin || !addArguments(wanted).includes('--settings'));
+  const answers = arrived.some(one => one.state === 'fit');
+  const hasArrived = answers && isConfirmed;
+  const removal = useRemoval(former?.own, hasArrived);
+  const hasMoved = hasArrived && arrived.length === endpoints.length && (removal.isDone || !former?.own);
   const problems = application
     ? (application.problems ?? [])
     : site.problems.filter(problem => applicationOf(problem) === name);
 
-  // A simple new application needs no second command.
-  const [flag, ...options] = addArguments(wanted);
-  const joinsWithIt = invitation && !former && !options.length;
   const joining =
     invitation &&
     html`
-      <${Invitation} ...${invitation} command=${invitation.command + (wanted.container ? ' --docker' : '')}
-        flags=${joinsWithIt ? ` --app ${flag}` : ''} />
-      <${Progress} waiting="Waiting for the machine…" done=${machine && `${machine.name} has joined`} />`;
-  const adding = machine && !machine.self && !joinsWithIt && !hasArrived;
+      <${Invitation} ...${invitation} command=${invitation.command + (wanted.container ? ' --docker' : '')} />
+      <p>When the machine has joined, this page shows the command that adds ${title}.</p>
+      <${Progress} waiting="Waiting for the machine…" />`;
+  const adding = machine && !machine.self && !hasArrived;
   const where = machine?.self ? 'this machine' : (machine?.name ?? 'the new machine');
+  if (removal.isOutdated)
+    return html`
+      <${Card} id="paste" title="On ${where}">
+        <${Outdated} name=${name} machine=${machine} isPasted=${arrived.length > 0} />
+      <//>`;
+  const confirmation = html`
+    <p>The site already has an entry on ${where}, which may lack the settings above. Give them to it first.</p>
+    <div class="buttons">
+      <button type="button" onClick=${() => setConfirmed(true)}>I have done that; finish the move</button>
+    </div>`;
   const moving =
     former &&
     html`
-      ${!hasArrived && html`<p>Keep this page open. The site stays where it is until it answers on ${where}.</p>`}
-      ${hasArrived && !former.removal && html`<${Removal} name=${name} former=${former} machines=${machines} />`}
+      ${!isConfirmed && confirmation}
+      ${!answers && html`<p>Keep this page open. The site stays where it is until it answers on ${where}.</p>`}
+      ${hasArrived && !former.own && html`<${Removal} name=${name} former=${former} machines=${machines} />`}
       <${Failure} error=${removal.error} />
       <${Progress} waiting=${hasArrived ? 'Waiting for the old entry to go…' : `Waiting for ${title} on ${where}…`}
         done=${hasMoved ? `${title} has moved to ${where}` : ''} />`;
@@ -144,7 +168,7 @@ export function Command({ wanted, machine: key, invitation, former, machines: be
   const link = html`<a class="button main" href=${applicationLink(name)}>Show ${title}</a>`;
   return html`
     <${Card} id="paste" title="On ${where}">
-      ${(joinsWithIt || !machine) && joining}
+      ${!machine && joining}
       ${adding && html`<${Addition} wanted=${wanted} machine=${machine} />`}
       ${moving ?? appearing}
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}

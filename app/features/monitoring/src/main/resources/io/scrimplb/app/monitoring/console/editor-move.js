@@ -1,7 +1,7 @@
 // Moves an application to another machine. The new definition gets the keys of the old one, so both have the same
 // protection and may serve side by side. The old one is removed last.
-import { filePath, readDefinition, readDocument } from './api.js';
-import { save } from './changes.js';
+import { documentPath, filePath, read, readDefinition, readDocument, readPlaces } from './api.js';
+import { write } from './changes.js';
 import { load, plan } from './editor-plan.js';
 import { ACCESS_KEYS, domainsOf, isDocument, isRemote, pathsOf } from './settings.js';
 import { titleOf } from './titles.js';
@@ -11,10 +11,15 @@ import { titleOf } from './titles.js';
 /** @import { Values } from './settings.js' */
 
 /**
- * The definition that a move replaces. The console removes it with the step if it can.
+ * A definition that the console can remove.
  *
- * @typedef {Omit<Api.Definition, 'keys'> & { removal?: Step }} Former
+ * @typedef {object} OwnDefinition
+ * @property {string} path of its file or document in the API
+ * @property {string} content what that path has answered, as JSON
+ * @property {boolean} hasTwin whether another machine already serves the application too
  */
+
+/** @typedef {Omit<Api.Definition, 'keys'> & { own?: OwnDefinition }} Former the definition that a move replaces */
 
 /** The settings that the form can change on another machine only if they are in the document applications/NAME. */
 const FORM_KEYS = [...ACCESS_KEYS, 'protected-paths', 'header', 'health'];
@@ -83,6 +88,7 @@ async function sharingSteps({ values, document, file }) {
           method: 'POST',
           path: 'local-applications',
           body: { application: name, settings: emptied, revision: file?.revision },
+          comment,
         },
     { document: override, body: { replace: null }, comment },
   ];
@@ -103,8 +109,49 @@ function machineKeys({ place, target }, keys = {}) {
 }
 
 /**
- * Saves the form where the application is now, and returns the keys for its new machine. If that is this machine, the
- * application is also added here.
+ * Reads the definition that this load balancer has in a file or a document. Fails if another one is in force, because
+ * the move would carry that one along, and delete ours.
+ *
+ * @param {Start} start
+ */
+async function readOwnDefinition({ values: { name }, machines }) {
+  const definition = await readDefinition(name);
+  if (definition.kind === 'document' || machines.some(one => one.self && one.member === definition.member))
+    return definition;
+  throw new Error(
+    `${titleOf(name)} is also defined on ${definition.place}, and that definition is in use. ` +
+      'Remove it there, and move the site again. ' +
+      "Or, if it has all the settings, choose Remove on the site's page, which deletes only the entry here.",
+  );
+}
+
+/**
+ * Saves the form where the application is now, and returns the definition to move. That of another machine is the one
+ * that the form has shown, so a backend cannot slip anything in.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ * @param {Map<string, string>} hashes
+ * @param {Api.Session} session
+ */
+async function settleDefinition(values, start, hashes, session) {
+  const { name } = values;
+  const isOurs = start.values.place !== 'elsewhere';
+  const shown = isOurs ? await readOwnDefinition(start) : start.definition;
+  if (!shown) throw new Error(`${titleOf(name)} has no usable definition that could be moved.`);
+  if (shown.keys['backend-tls']?.ca)
+    throw new Error(
+      `${titleOf(name)} has a CA file, which the console cannot move. Copy it and the application file yourself.`,
+    );
+  await write(await plan(beforeMove(values, start), start, false, hashes));
+  if (!isOurs) return shown;
+  // Each step needs the one before it, so they must not be validated or reordered together.
+  for (const step of await sharingSteps(await load(name, session))) await write([step]);
+  return readOwnDefinition(start);
+}
+
+/**
+ * Returns the keys for the new machine of an application. If that is this machine, the application is also added here.
  *
  * @param {Values} values
  * @param {Start} start
@@ -114,23 +161,15 @@ function machineKeys({ place, target }, keys = {}) {
  */
 export async function prepareMove(values, start, hashes, session) {
   const { name, place } = values;
-  if ((await readDefinition(name)).keys['backend-tls']?.ca)
-    throw new Error(
-      `${titleOf(name)} has a CA file, which the console cannot move. Copy it and the application file yourself.`,
-    );
-  const edits = await plan(beforeMove(values, start), start, false, hashes);
-  if (edits.length) await save(edits, 'The settings were saved');
-  const isOurs = start.values.place !== 'elsewhere';
-  const sharing = isOurs ? await sharingSteps(await load(name, session)) : [];
-  // Each step needs the one before it, so they must not be validated or reordered together.
-  for (const step of sharing) await save([step], 'The move was prepared');
-  const { keys: defined, ...former } = await readDefinition(name);
+  const { keys: defined, ...former } = await settleDefinition(values, start, hashes, session);
   const keys = { ...defined, ...machineKeys(values, start.file?.keys) };
   if (!isRemote(values)) {
     const settings = { ...keys, container: place === 'container' ? values.container : undefined };
     const body = { application: `${name}=${values.target.trim()}`, settings };
-    await save([{ method: 'POST', path: 'local-applications', body }], `${titleOf(name)} was added to this machine`);
+    await write([{ method: 'POST', path: 'local-applications', body, comment: 'moved to this machine' }]);
   }
-  const ours = session.owner ? { path: filePath(name) } : { document: `static-backends/${name}` };
-  return { keys, former: { ...former, removal: isOurs ? { method: 'DELETE', ...ours } : undefined } };
+  if (start.values.place === 'elsewhere') return { keys, former };
+  const path = session.owner ? filePath(name) : documentPath(`static-backends/${name}`);
+  const [content, places] = await Promise.all([read(path), readPlaces(name)]);
+  return { keys, former: { ...former, own: { path, content: JSON.stringify(content), hasTwin: places.length > 1 } } };
 }

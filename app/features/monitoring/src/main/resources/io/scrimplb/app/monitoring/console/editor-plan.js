@@ -36,6 +36,7 @@ import {
  * @property {Api.LocalFile | null} [file] its file on this machine
  * @property {boolean} [inFile] whether its settings go to the file, and not to the document
  * @property {Api.Access | null} [access]
+ * @property {Api.Definition | null} [definition] the definition that is in force
  */
 
 /** A name that only has settings is taken too. They may protect an application whose machine has yet to announce it. */
@@ -90,6 +91,7 @@ export async function load(name, session) {
     file,
     inFile,
     access: inFile ? null : access,
+    definition,
     values: { ...BLANK, name, ...settingFields(keys), ...route, location },
   };
 }

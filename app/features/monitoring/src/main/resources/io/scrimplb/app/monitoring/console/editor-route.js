@@ -4,7 +4,7 @@ import { ContainerNote, ContainerPicker } from './containers.js';
 import { beforeMove, isMove } from './editor-move.js';
 import { needsDomain, needsTarget } from './editor-plan.js';
 import { PROTOCOLS, Routes, Target } from './facts.js';
-import { list, words } from './format.js';
+import { list, words, yaml } from './format.js';
 import { whyNoInvitation } from './machines.js';
 import {
   ABSENT_MACHINE,
@@ -22,6 +22,7 @@ import {
 } from './settings.js';
 import {
   Check,
+  Copyable,
   Failure,
   Field,
   html,
@@ -264,6 +265,17 @@ export function PathAndPort(props) {
 }
 
 /**
+ * Shows what another machine has defined, because a move makes that the operator's own configuration.
+ *
+ * @param {SectionProps} props
+ */
+const MovedKeys = ({ start: { definition } }) =>
+  definition &&
+  html`
+    <p class="dim">These settings come from ${definition.place}, and move with the site:</p>
+    <${Copyable} id="moved-keys" label="the settings" text=${yaml(definition.keys).join('\n')} />`;
+
+/**
  * Stands in for the fields if a label or another machine defines the route.
  *
  * @param {SectionProps & { application: Api.Application }} props
@@ -274,7 +286,7 @@ export function FixedRoute({ application, ...props }) {
   const leadsTo = html`
     <fieldset><legend>Leads to</legend>
       <${Whereabouts} ...${props} />
-      ${isMove(props.values, props.start) && html`<${Destination} ...${props} />`}
+      ${isMove(props.values, props.start) && html`<${Destination} ...${props} /><${MovedKeys} ...${props} />`}
     </fieldset>`;
   return html`
   <div>

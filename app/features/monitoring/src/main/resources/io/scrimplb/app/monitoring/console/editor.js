@@ -1,6 +1,7 @@
 // The form that adds or changes an application, with the less common settings folded away.
 import { ApiError, send } from './api.js';
 import { ask, save } from './changes.js';
+import { Reopening } from './closed.js';
 import { Command } from './editor-command.js';
 import { beforeMove, existingApplication, isMove, prepareMove } from './editor-move.js';
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
@@ -168,6 +169,7 @@ function Form({ start, query, onPrepared }) {
   const form = useRef(/** @type {HTMLFormElement | null} */ (null));
   const hashes = useHashes(values, setFailure);
   const { name, place, machine } = values;
+  const title = isNew ? (domainsOf(values)[0] ?? name) + values.path : titleOf(name);
   const remote = isRemote(values);
   const moves = isMove(values, start);
   const invites = remote && machine === NEW_MACHINE;
@@ -196,7 +198,7 @@ function Form({ start, query, onPrepared }) {
       // An invitation that cannot be made should leave nothing behind.
       const invitation = invites ? await send('POST', 'invitations', { hosts }) : undefined;
       if (steps.length)
-        await save(steps, isNew && !remote ? `${domainsOf(values)[0] ?? name} was added` : 'The settings were saved');
+        await save(steps, isNew && !remote ? `${title} was added` : `The settings of ${title} were saved`);
       const move = moves ? await prepareMove(values, start, hashes, session) : undefined;
       const container = place === 'container' ? values.container.trim() : '';
       const wanted = { name, target: values.target.trim(), container, keys: move?.keys ?? remoteKeys(values) };
@@ -239,6 +241,7 @@ function Form({ start, query, onPrepared }) {
       </details>
       <${OpenPathNote} ...${section} />
       <${Refusal} error=${failure} />
+      ${failure && html`<${Reopening} refusal=${failure.message} />`}
       <div class="buttons">
         <button class="main" disabled=${!ready}>${busy ? 'Saving…' : action}</button>
         <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>

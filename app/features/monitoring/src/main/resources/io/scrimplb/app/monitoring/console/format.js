@@ -70,7 +70,8 @@ export const readable = text =>
       (_, before, name) => `${before}the shared definition of ${titleOf(name)}`,
     )
     .replace(/(?<=\(|\b(?:but|by) )application ([\w.-]*\w)/g, (all, name) =>
-      titleOf(name) === name ? all : titleOf(name),
+      // A title that the text already has as a domain would not tell which application is meant.
+      text.includes(titleOf(name)) ? all : titleOf(name),
     )
     .replace(
       /(^|\b(?:from|in) )(?=\/\S*\/apps\.d\/\S)/gm,

@@ -1,7 +1,7 @@
 // The pages of certificates, tokens and bans.
 import { renew, revoke } from './actions.js';
 import { send, withQuery } from './api.js';
-import { ask, change } from './changes.js';
+import { ask, change, remarksOf } from './changes.js';
 import { needsWildcard } from './facts.js';
 import { capital, count, date, moment, plural, sentence, words } from './format.js';
 import { acmeStep, Terms } from './settings.js';
@@ -243,11 +243,16 @@ export function TokensPage() {
  */
 const changeBans = async (path, body) => {
   const answer = await send('POST', path, body);
-  return [
-    `${path === 'bans' ? 'Banned' : 'Unbanned'} ${body.addresses.join(', ')}: ${answer.message}`,
-    ...answer.warnings,
-  ].join('; ');
+  const done = `${path === 'bans' ? 'Banned' : 'Unbanned'} ${body.addresses.join(', ')}`;
+  return [done, ...remarksOf(answer), ...answer.warnings].map(sentence).join(' ');
 };
+
+const BAN_DURATIONS = [
+  ['1h', 'an hour'],
+  ['24h', 'a day'],
+  ['720h', '30 days'],
+  ['', 'until I lift it'],
+];
 
 function ban() {
   ask({
@@ -257,8 +262,7 @@ function ban() {
     fields: field => html`
       <${Field} label="Addresses or networks" placeholder="203.0.113.7, 198.51.100.0/24" required
         ...${field('addresses')} />
-      <${Select} label="For" options=${[['1h', 'an hour'], ['24h', 'a day'], ['720h', '30 days'], ['', 'ever']]}
-        ...${field('time')} />`,
+      <${Select} label="Duration" options=${BAN_DURATIONS} ...${field('time')} />`,
     action: 'Ban',
     danger: true,
     act: ({ addresses, time }) => changeBans('bans', { addresses: words(addresses), ...(time && { for: time }) }),

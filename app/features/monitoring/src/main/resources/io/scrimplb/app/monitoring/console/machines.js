@@ -95,24 +95,16 @@ export function whyNoInvitation({ session, site }) {
 /**
  * The command with which a machine joins, with what it needs.
  *
- * @param {Api.Invitation & { flags?: string, role?: string }} props
+ * @param {Api.Invitation & { role?: string }} props
  */
-export const Invitation = ({
-  command,
-  'docker-command': docker,
-  flags = '',
-  expires,
-  hosts,
-  role,
-  warnings = [],
-}) => html`
+export const Invitation = ({ command, 'docker-command': docker, expires, hosts, role, warnings = [] }) => html`
   <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar,
     write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
   ${warnings.map(warning => html`<p><strong>Warning:</strong> ${warning}</p>`)}
   <p><strong>2. Paste this command.</strong></p>
-  <${Copyable} id="command" label="the command" text=${command + flags} />
+  <${Copyable} id="command" label="the command" text=${command} />
   <p>Or, on a machine with Docker and the image <code>scrimp-lb</code>:</p>
-  <${Copyable} id="docker-command" label="the command for Docker" text=${docker + flags} />
+  <${Copyable} id="docker-command" label="the command for Docker" text=${docker} />
   <p class="dim">
     It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}.
   </p>

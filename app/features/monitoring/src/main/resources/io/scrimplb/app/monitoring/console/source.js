@@ -190,7 +190,7 @@ function Editor({ name, source }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await save([source.step(text)], 'The settings were saved');
+      await save([source.step(text)], `The settings of ${titleOf(name)} were saved`);
       location.hash = applicationLink(name);
     } catch (failure) {
       setChecked({ text, errors: errorsOf(/** @type {Error} */ (failure)) });
