@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * From an empty load balancer to an application on a machine behind NAT, with HTTPS and a password. The operator uses only the console
- * in Chromium, and pastes one command.
+ * in Chromium, and pastes the two commands that it prints.
  */
 @Tag(Part.BROWSERS)
 class FirstApplicationIT {
@@ -40,7 +40,7 @@ class FirstApplicationIT {
     private Fabric fabric;
 
     @Test
-    void thePageAndOnePastedCommandAreEnough() throws Exception {
+    void thePageAndItsPastedCommandsAreEnough() throws Exception {
         Path root = prepareMachines();
         Browser browser = rig.closing(Browser.start(PATIENCE));
         Scrimp console = onVps("console").run();
@@ -49,7 +49,8 @@ class FirstApplicationIT {
                 + link.substring(link.indexOf("/#/")).strip());
 
         browser.press("Add your first application");
-        browser.click("[name=place][value=new]");
+        browser.click("[name=machine] [value='(new)']");
+        browser.click("[name=place][value=local]");
         browser.type("[name=name]", "blog");
         browser.type("[name=target]", "3000");
         browser.type("[name=domains]", "blog.example.com");
@@ -62,12 +63,10 @@ class FirstApplicationIT {
         browser.press("Save and show the command");
         browser.awaitText("#command", "scrimp backend --join");
 
-        String command = browser.text("#command");
-        rig.scrimp(command.substring(command.indexOf("backend")).split(" ", -1))
-                .under(fabric.on(HOME))
-                .start();
+        atHome(browser.text("#command"), "backend").start();
+        browser.awaitText("#command", " add blog=");
+        atHome(browser.text("#command"), "add").run();
 
-        browser.awaitText("#paste", "has joined");
         browser.press("Show blog");
         browser.awaitText(".hero", "Password");
         Waiting.until(
@@ -115,6 +114,14 @@ class FirstApplicationIT {
                 .start()
                 .awaitLog("load balancer ready");
         return root;
+    }
+
+    /** Runs a printed command, from its first argument on. */
+    private Rig.Launch atHome(String printed, String first) {
+        return rig.scrimp(printed.substring(printed.indexOf(" " + first + " ") + 1)
+                        .split(" ", -1))
+                .environment(StateDirectory.VARIABLE, directory.resolve("home").toString())
+                .under(fabric.on(HOME));
     }
 
     private Rig.Launch onVps(String command) {
