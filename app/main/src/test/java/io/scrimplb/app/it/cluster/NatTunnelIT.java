@@ -144,10 +144,10 @@ class NatTunnelIT {
                         .strip())
                 .hasSize(1_000_000);
 
-        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with the 'allow' filter");
+        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with an allow list");
         backend.awaitLog("Port 8500 is open to all");
         assertThat(status("lb1")).contains("Port 8500 is open to all");
-        assertThat(fabric.api("home", 9495, "/api/v1/status")).contains("if the port is meant to be public");
+        assertThat(fabric.api("home", 9495, "/api/v1/status")).contains("If the port is meant to be public");
 
         String everybody = "{\"filters\": [{\"allow\": [\"0.0.0.0/0\", \"::/0\"]}]}";
         fabric.output(
