@@ -26,9 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UndoTest {
     private static final String ALLOW = "{\"allow\": \"192.0.2.1\"}";
 
-    /** The user anna with the password "secret". */
-    private static final String PASSWORD =
-            "{\"password\": \"anna:$2y$04$d9iTmJH4dTLNodKyL9UN/O6uG4sC0J1mSu57xezTwM10VXPGkQnvS\"}";
+    /** The hash of "secret". */
+    private static final String HASH = "$2y$04$d9iTmJH4dTLNodKyL9UN/O6uG4sC0J1mSu57xezTwM10VXPGkQnvS";
+
+    private static final String PASSWORD = "{\"password\": \"anna:" + HASH + "\"}";
 
     enum Place {
         FILE,
@@ -173,7 +174,8 @@ class UndoTest {
         define(place);
         set(ALLOW);
 
-        assertThat(lossOfUndo().toString()).isEqualTo("[{\"application\":\"site\",\"protection\":[\"allow\"]}]");
+        assertThat(lossOfUndo().toString())
+                .isEqualTo("[{\"application\":\"site\",\"protection\":[\"allow\"],\"widened\":false}]");
         assertThat(balancer.status("")).isEqualTo(403);
         undo();
 
@@ -195,6 +197,22 @@ class UndoTest {
         set("{\"filters\": " + after + "}");
 
         assertThat(lossOfUndo().at("/0/protection/0").textValue()).isEqualTo(lost);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            "allow": ["192.0.2.1", "192.0.2.2"]     | "allow": "192.0.2.1"                    | true
+            "allow": "192.0.2.1"                    | "allow": ["192.0.2.1", "192.0.2.2"]     | false
+            "password": ["anna:HASH", "bob:HASH"]   | "password": "anna:HASH"                 | true
+            "password": "anna:HASH"                 | "password": ["anna:HASH", "bob:HASH"]   | false
+            "password": "anna:HASH", "allow": "::1" | "allow": null                           | false
+            """)
+    void aDryRunTellsIfTheUndoAdmitsSomebodyAgain(String before, String after, boolean widened) throws Exception {
+        define(Place.FILE);
+        set("{" + before.replace("HASH", HASH) + "}");
+        set("{" + after.replace("HASH", HASH) + "}");
+
+        assertThat(lossOfUndo().at("/0/widened").asBoolean()).isEqualTo(widened);
     }
 
     @ParameterizedTest

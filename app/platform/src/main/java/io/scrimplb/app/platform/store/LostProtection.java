@@ -7,5 +7,6 @@ import java.util.List;
  *
  * @param protection any of {@code password}, {@code login}, {@code client-certificate}, {@code allow},
  *     {@code deny} and {@code refusal}
+ * @param widened whether protection that remains would admit a user, password, group or network that it lacks now
  */
-public record LostProtection(String application, List<String> protection) {}
+public record LostProtection(String application, List<String> protection, boolean widened) {}

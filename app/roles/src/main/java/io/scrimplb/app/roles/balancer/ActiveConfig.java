@@ -43,6 +43,7 @@ import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.loss.LossPrediction;
 import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
@@ -537,7 +538,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     public List<LostProtection> lostProtection(
             Map<DocumentKey, Optional<String>> edits, List<Application> fileBefore, List<Application> fileAfter) {
         SharedConfigReader.Result current = documents.read();
-        return LossReports.predict(
+        return LossPrediction.of(
                 settingsWith(current.config(), edits.keySet(), fileBefore),
                 settingsWith(with(current, edits), edits.keySet(), fileAfter),
                 control.status().registry().definitions(),

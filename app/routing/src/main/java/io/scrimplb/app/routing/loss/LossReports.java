@@ -12,7 +12,6 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Entry;
@@ -22,10 +21,7 @@ import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.Json;
-import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.UntrustedText;
-import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Clock;
 import java.time.Duration;
@@ -34,16 +30,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -145,52 +138,6 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
         save();
     }
 
-    /**
-     * Returns what the applications that remain after an edit would lose through it. Thread-safe.
-     *
-     * @param overridden the applications whose overrides are edited. They count even if they have yet to appear
-     */
-    public static List<LostProtection> predict(
-            Settings before, Settings after, Map<String, Definition> inForce, List<String> overridden) {
-        Set<String> remaining = new TreeSet<>(inForce.keySet());
-        remaining.addAll(overridden);
-        before.definitions().forEach(application -> remaining.remove(application.name()));
-        after.definitions().forEach(application -> remaining.add(application.name()));
-        Function<String, List<FilterSpec>> had = filtersIn(before, inForce);
-        Function<String, List<FilterSpec>> left = filtersIn(after, inForce);
-        return remaining.stream()
-                .map(name -> new LostProtection(name, kindsLost(had.apply(name), left.apply(name))))
-                .filter(loss -> !loss.protection().isEmpty())
-                .toList();
-    }
-
-    /** Unlike an alert, a warning before an edit is cheap, so deny lists and fixed refusals count too. */
-    private static List<String> kindsLost(List<FilterSpec> had, List<FilterSpec> left) {
-        List<Check> remaining = Check.of(left);
-        Stream<String> ofChecks = Check.of(had).stream()
-                .filter(check -> !check.isEnforcedBy(remaining))
-                .map(check -> check.kind() == Check.Kind.ALLOW_LIST ? "allow" : KebabCase.of(check.kind()));
-        Stream<String> ofDenyLists = denials(left).containsAll(denials(had)) ? Stream.empty() : Stream.of("deny");
-        return Stream.concat(ofChecks, ofDenyLists).distinct().toList();
-    }
-
-    /** Returns one filter for each network of each deny list. */
-    private static Set<FilterSpec> denials(List<FilterSpec> filters) {
-        Set<FilterSpec> denials = new HashSet<>();
-        for (FilterSpec filter : filters) {
-            if (filter.unconditional() instanceof DenySpec list) {
-                for (String network : list.networks()) {
-                    var one = new DenySpec(List.of(network));
-                    denials.add(
-                            filter instanceof ConditionalSpec limited
-                                    ? new ConditionalSpec(limited.when(), limited.unless(), one)
-                                    : one);
-                }
-            }
-        }
-        return denials;
-    }
-
     @Override
     public void reopening(Collection<Route> routes) {
         enforced.recordReopening(routes);
@@ -211,7 +158,7 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
         return name -> known.computeIfAbsent(name, compute);
     }
 
-    private static Function<String, List<FilterSpec>> filtersIn(Settings settings, Map<String, Definition> inForce) {
+    static Function<String, List<FilterSpec>> filtersIn(Settings settings, Map<String, Definition> inForce) {
         Map<String, Application> definitions = new HashMap<>();
         inForce.forEach((name, definition) -> definitions.put(name, definition.application()));
         settings.definitions().forEach(application -> definitions.put(application.name(), application));

@@ -61,6 +61,9 @@ const perform = ({ method = 'PATCH', document = '', path = documentPath(document
  */
 export const validate = async step => (await perform(step, { 'dry-run': true })).content;
 
+/** @param {Api.LostProtection[number]} loss */
+const removesProtection = ({ protection }) => protection.length > 0;
+
 /**
  * Validates the steps, so that a mistake does not leave a change half done. A step that removes protection moves to the
  * end, so that it does not expose what the other steps are about to replace.
@@ -70,7 +73,7 @@ export const validate = async step => (await perform(step, { 'dry-run': true }))
 async function inSafeOrder(steps) {
   /** @type {Step[]} */
   const exposing = [];
-  for (const step of steps) if ((await validate(step))['lost-protection']?.length) exposing.push(step);
+  for (const step of steps) if ((await validate(step))['lost-protection']?.some(removesProtection)) exposing.push(step);
   return [...steps.filter(step => !exposing.includes(step)), ...exposing];
 }
 
@@ -118,6 +121,8 @@ export async function save(steps, done) {
 
 /** @param {Api.LostProtection[number]} loss */
 function describeLoss({ application, protection }) {
+  if (!protection.length)
+    return `${titleOf(application)} will accept users, passwords or networks that it refuses now.`;
   const kinds = protection.map(kind => (kind === 'refusal' ? 'fixed refusal' : PROTECTION[kind].toLowerCase()));
   return `${titleOf(application)} will lose its ${list(kinds)}.`;
 }
@@ -133,11 +138,13 @@ export async function undo(steps, what) {
   try {
     const previews = await Promise.all(steps.map(validate));
     const losses = previews.flatMap(preview => preview['lost-protection'] ?? []);
+    const opens = losses.some(removesProtection);
     ask({
       title: 'Undo this change?',
       text: sentence(what),
-      warning: losses.length > 0 && `${losses.map(describeLoss).join(' ')} Strangers may then get in.`,
-      action: losses.length ? 'Undo and remove the protection' : 'Undo',
+      warning:
+        losses.length > 0 && [...losses.map(describeLoss), ...(opens ? ['Strangers may then get in.'] : [])].join(' '),
+      action: opens ? 'Undo and remove the protection' : 'Undo',
       danger: losses.length > 0,
       act: () => save(steps, 'The change was undone'),
     });

@@ -1,0 +1,96 @@
+package io.scrimplb.app.routing.loss;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.platform.store.LostProtection;
+import io.scrimplb.app.routing.loss.LossReports.Settings;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.io.KebabCase;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Tells which protection an edit would remove or widen, so that the console can ask before it. Stateless. */
+public final class LossPrediction {
+    private LossPrediction() {}
+
+    /**
+     * Returns what the applications that remain after an edit would lose through it.
+     *
+     * @param overridden the applications whose overrides are edited. They count even if they have yet to appear
+     */
+    public static List<LostProtection> of(
+            Settings before, Settings after, Map<String, Definition> inForce, List<String> overridden) {
+        Set<String> remaining = new TreeSet<>(inForce.keySet());
+        remaining.addAll(overridden);
+        before.definitions().forEach(application -> remaining.remove(application.name()));
+        after.definitions().forEach(application -> remaining.add(application.name()));
+        Function<String, List<FilterSpec>> had = LossReports.filtersIn(before, inForce);
+        Function<String, List<FilterSpec>> left = LossReports.filtersIn(after, inForce);
+        return remaining.stream()
+                .map(name -> compare(name, had.apply(name), left.apply(name)))
+                .filter(loss -> !loss.protection().isEmpty() || loss.widened())
+                .toList();
+    }
+
+    private static LostProtection compare(String application, List<FilterSpec> had, List<FilterSpec> left) {
+        Map<String, Set<String>> admitted = admittedBy(had);
+        boolean widened = admittedBy(left).entrySet().stream()
+                .anyMatch(list -> admitted.containsKey(list.getKey())
+                        && !admitted.get(list.getKey()).containsAll(list.getValue()));
+        return new LostProtection(application, kindsLost(had, left), widened);
+    }
+
+    /** Returns the entries of each kind of list that admits somebody. A kind that no filter has is missing. */
+    private static Map<String, Set<String>> admittedBy(List<FilterSpec> filters) {
+        Map<String, Set<String>> lists = new HashMap<>();
+        BiConsumer<String, String> add = (kind, entry) ->
+                lists.computeIfAbsent(kind, first -> new HashSet<>()).add(entry);
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof AllowSpec allow) {
+                allow.networks().forEach(network -> add.accept("networks", network));
+            } else if (filter.unconditional() instanceof AuthSpec auth) {
+                auth.users().forEach((user, hash) -> add.accept("users", user + ':' + hash));
+                auth.emails().forEach(email -> add.accept("emails", email));
+                auth.groups().forEach(group -> add.accept("groups", group));
+            }
+        }
+        return lists;
+    }
+
+    /** Unlike an alert, a warning before an edit is cheap, so deny lists and fixed refusals count too. */
+    private static List<String> kindsLost(List<FilterSpec> had, List<FilterSpec> left) {
+        List<Check> remaining = Check.of(left);
+        Stream<String> ofChecks = Check.of(had).stream()
+                .filter(check -> !check.isEnforcedBy(remaining))
+                .map(check -> check.kind() == Check.Kind.ALLOW_LIST ? "allow" : KebabCase.of(check.kind()));
+        Stream<String> ofDenyLists = denials(left).containsAll(denials(had)) ? Stream.empty() : Stream.of("deny");
+        return Stream.concat(ofChecks, ofDenyLists).distinct().toList();
+    }
+
+    /** Returns one filter for each network of each deny list. */
+    private static Set<FilterSpec> denials(List<FilterSpec> filters) {
+        Set<FilterSpec> denials = new HashSet<>();
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof DenySpec list) {
+                for (String network : list.networks()) {
+                    var one = new DenySpec(List.of(network));
+                    denials.add(
+                            filter instanceof ConditionalSpec limited
+                                    ? new ConditionalSpec(limited.when(), limited.unless(), one)
+                                    : one);
+                }
+            }
+        }
+        return denials;
+    }
+}
