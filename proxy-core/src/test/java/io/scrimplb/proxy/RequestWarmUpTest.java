@@ -39,7 +39,9 @@ class RequestWarmUpTest {
 
     @Test
     void itEndsAtItsLimit() throws Exception {
-        try (ServerSocket silent = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
+        // The clients may still be connecting when the test ends.
+        int port = RefusingAddress.portForLater();
+        try (ServerSocket silent = new ServerSocket(port, 16, InetAddress.getLoopbackAddress())) {
             assertThat(send((InetSocketAddress) silent.getLocalSocketAddress(), Duration.ofMillis(1)))
                     .isZero();
         }

@@ -31,7 +31,8 @@ public final class LocalHttp implements AutoCloseable {
         if (COLD.getAndSet(false)) {
             warmUp();
         }
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), RefusingAddress.portForLater());
+        server = HttpServer.create(address, 0);
         server.createContext("/", exchange -> {
             requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
             try (exchange) {

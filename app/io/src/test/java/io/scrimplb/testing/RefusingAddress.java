@@ -8,14 +8,21 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * An address that refuses connections until somebody listens there. A socket that is bound but does not listen holds the port, so
  * that no other program gets it by chance. The one that is told the port can still listen there.
+ *
+ * <p>Closing frees the port only when the current test has ended. Until then, the test's proxy may still connect to it, and
+ * would otherwise reach a server of another test.
  */
 public final class RefusingAddress implements Closeable {
     /** A socket that nobody refers to would be closed. */
     private static final Queue<RefusingAddress> LASTING = new ConcurrentLinkedQueue<>();
+
+    private static final Queue<RefusingAddress> CLOSED = new ConcurrentLinkedQueue<>();
 
     private final Socket holder = new Socket();
 
@@ -50,7 +57,17 @@ public final class RefusingAddress implements Closeable {
     }
 
     @Override
-    public void close() throws IOException {
-        holder.close();
+    public void close() {
+        CLOSED.add(this);
+    }
+
+    /** Frees the ports of closed addresses. JUnit loads this extension in every module, and calls it after a test's own. */
+    public static final class ReleaseAfterTest implements AfterEachCallback {
+        @Override
+        public void afterEach(ExtensionContext context) throws IOException {
+            for (RefusingAddress closed = CLOSED.poll(); closed != null; closed = CLOSED.poll()) {
+                closed.holder.close();
+            }
+        }
     }
 }

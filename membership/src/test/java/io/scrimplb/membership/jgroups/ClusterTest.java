@@ -15,6 +15,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Patience;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -167,8 +168,9 @@ abstract class ClusterTest {
         return node;
     }
 
+    /** The port stays reserved, because the other members keep connecting to one that has stopped. */
     static MembershipSpec spec(Role role, String name) {
-        return spec("test", role, name, InetAddress.getLoopbackAddress(), 0, 0);
+        return spec("test", role, name, InetAddress.getLoopbackAddress(), RefusingAddress.portForLater(), 0);
     }
 
     static MembershipSpec spec(String cluster, Role role, String name, InetAddress bind, int port, int range) {

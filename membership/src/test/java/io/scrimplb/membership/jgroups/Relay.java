@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.testing.RefusingAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -31,7 +32,7 @@ final class Relay implements AutoCloseable {
     final List<ByteArrayOutputStream> recorded = new CopyOnWriteArrayList<>();
 
     Relay(InetSocketAddress to, Way forth) throws IOException {
-        this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this.server = new ServerSocket(RefusingAddress.portForLater(), 50, InetAddress.getLoopbackAddress());
         this.to = to;
         this.forth = forth;
         start(this::accept);

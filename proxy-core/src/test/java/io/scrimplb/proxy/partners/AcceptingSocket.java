@@ -140,7 +140,7 @@ public final class AcceptingSocket implements AutoCloseable {
     public void close() {
         stopAccepting();
         closeConnections();
-        closeQuietly(reserved);
+        reserved.close();
     }
 
     private static Thread daemon(String name, Runnable task) {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.partners;
 
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -46,7 +47,7 @@ public final class SilentAddress implements AutoCloseable {
 
     /** A socket that can accept connections first, and fall silent later by {@link #of}. */
     public static ServerSocket listen() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        return new ServerSocket(RefusingAddress.portForLater(), 1, InetAddress.getLoopbackAddress());
     }
 
     /** Makes a socket from {@link #listen} silent. */

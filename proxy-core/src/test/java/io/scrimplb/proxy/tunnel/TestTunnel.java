@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -35,7 +36,9 @@ public final class TestTunnel implements AutoCloseable {
     public TestTunnel(TunnelHub hub) {
         this.hub = hub;
         try {
-            port = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 500);
+            // A backend reconnects to this port after it has been closed.
+            var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), RefusingAddress.portForLater());
+            port = ServerSocketChannel.open().bind(address, 500);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
