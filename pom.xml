@@ -44,7 +44,8 @@
     <awssdk.version>2.57.13</awssdk.version>
     <graalvm.version>25.0.4</graalvm.version>
     <s3proxy.version>4.1.0</s3proxy.version>
-    <preact.version>10.28.0</preact.version>
+    <!-- CVE-2026-22028 affects 10.26.5 to 10.28.1. Move to 10.28.2 or later once it is available as a WebJar. -->
+    <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
     <axe-core.version>4.11.1</axe-core.version>
     <selenium.version>4.53.0</selenium.version>

@@ -6,16 +6,20 @@ import io.scrimplb.app.platform.admin.Resource;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
 
 /**
  * Serves the console's static files. No login is needed, because all sensitive data comes from the API. Thread-safe.
  */
 public final class ConsoleFiles {
     static final String PAGE = "index.html";
-    private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
-    private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
+    private static final String PREACT =
+            "/META-INF/resources/webjars/preact/" + version("org.webjars.npm/preact") + "/";
+    private static final String HTM = "/META-INF/resources/_static/htm/" + version("org.mvnpm/htm") + "/";
 
     /**
      * The Content Security Policy. The console may load resources only from its own origin. It may not use inline
@@ -93,6 +97,18 @@ public final class ConsoleFiles {
 
     private static Reply reply(ConsoleFile file) throws IOException {
         return Reply.of(file.type(), file.read()).with("Content-Security-Policy", POLICY);
+    }
+
+    /** Returns the version of a library in the jar, given as {@code GROUP/ARTIFACT}. It is part of its files' paths. */
+    private static String version(String library) {
+        String place = "/META-INF/maven/" + library + "/pom.properties";
+        try (InputStream in = Objects.requireNonNull(ConsoleFiles.class.getResourceAsStream(place), place)) {
+            Properties properties = new Properties();
+            properties.load(in);
+            return Objects.requireNonNull(properties.getProperty("version"), place);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static Map.Entry<String, ConsoleFile> script(String name) {
