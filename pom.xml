@@ -25,14 +25,15 @@
 
     <netty.version>4.2.22.Final</netty.version>
     <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
-    <jgroups.version>5.5.7.Final</jgroups.version>
-    <jackson.version>2.22.4</jackson.version>
-    <micrometer.version>1.17.4</micrometer.version>
-    <prometheus.version>1.7.0</prometheus.version>
+    <jgroups.version>5.5.9.Final</jgroups.version>
+    <jackson.version>2.23.1</jackson.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <semver4j.version>6.0.0</semver4j.version>
     <postgresql.version>42.7.15</postgresql.version>
+    <!-- 3.7.1 truncates a response that would just fit; see DnsQueryHandlerTest. -->
     <dnsjava.version>3.6.5</dnsjava.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -41,9 +42,9 @@
     <jose4j.version>0.9.7</jose4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <commons-codec.version>1.23.0</commons-codec.version>
-    <awssdk.version>2.57.13</awssdk.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <graalvm.version>25.0.4</graalvm.version>
-    <s3proxy.version>4.1.0</s3proxy.version>
+    <s3proxy.version>4.4.0</s3proxy.version>
     <!-- CVE-2026-22028 affects 10.26.5 to 10.28.1. Move to 10.28.2 or later once it is available as a WebJar. -->
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
@@ -52,13 +53,13 @@
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jmh.version>1.37</jmh.version>
-    <grpc.version>1.76.3</grpc.version>
+    <grpc.version>1.84.0</grpc.version>
     <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- Arguments for the compiler, which refuses an empty one. The profile "lint" turns Error Prone and NullAway on. -->
     <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
     <!--
@@ -183,7 +184,7 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.7.1-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>
@@ -435,23 +436,23 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <release>17</release>
             <showWarnings>true</showWarnings>
@@ -514,7 +515,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.5.1</version>
+          <version>3.6.4</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -522,7 +523,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.6.2</version>
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
