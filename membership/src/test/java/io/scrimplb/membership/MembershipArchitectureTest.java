@@ -1,5 +1,7 @@
 package io.scrimplb.membership;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.testing.PackageTable;
 import io.scrimplb.testing.Part;
 import org.junit.jupiter.api.Tag;
@@ -26,5 +28,11 @@ final class MembershipArchitectureTest {
     void theClassesOfTheTransportAndOfTheProtocolStackHaveNoCycles() {
         PACKAGES.checkNoClassCycles("transport");
         PACKAGES.checkNoClassCycles("jgroups");
+    }
+
+    /** CONTRIBUTING.md gives the reason for each. */
+    @Test
+    void onlyTheListedClassesUseInternalInterfaces() {
+        assertThat(PACKAGES.usersOfInternals()).containsExactlyInAnyOrder("OwnHostName");
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.PackageTable;
 import io.scrimplb.testing.Part;
@@ -100,5 +101,12 @@ final class ProxyArchitectureTest {
                 "udp",
                 "listener",
                 "");
+    }
+
+    /** CONTRIBUTING.md gives the reason for each. */
+    @Test
+    void onlyTheListedClassesUseInternalInterfaces() {
+        assertThat(PACKAGES.usersOfInternals())
+                .containsExactlyInAnyOrder("QuicInternals", "MemoryBudget", "TightAllocator", "DatagramSockets");
     }
 }

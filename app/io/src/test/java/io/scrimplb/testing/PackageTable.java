@@ -86,6 +86,18 @@ public final class PackageTable {
                 .check(classes);
     }
 
+    /** Returns the top-level classes that use an internal package of Netty or the JDK, or open a private member. */
+    public Set<String> usersOfInternals() {
+        return classes.stream()
+                .filter(type -> type.getDirectDependenciesFromSelf().stream()
+                                .map(dependency -> dependency.getTargetClass().getName())
+                                .anyMatch(name -> name.matches("(sun|.*\\.internal)\\..*"))
+                        || type.getMethodCallsFromSelf().stream()
+                                .anyMatch(call -> call.getName().matches("(set|trySet)Accessible|privateLookupIn")))
+                .map(type -> type.getName().replaceAll(".*\\.|\\$.*", ""))
+                .collect(Collectors.toSet());
+    }
+
     /** Fails if a class uses an HTTP client of the JDK itself: they have no limit for the whole answer. Only acme4j demands one. */
     public static void checkHttpClients(JavaClasses classes) {
         noClasses()

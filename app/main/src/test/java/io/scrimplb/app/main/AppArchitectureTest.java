@@ -167,4 +167,10 @@ final class AppArchitectureTest {
         PACKAGES.checkUsers("org.xbill..", "fleet.dns", "platform.dnsprovider");
         PACKAGES.checkUsers("org.jgroups..");
     }
+
+    /** CONTRIBUTING.md gives the reason for each. */
+    @Test
+    void onlyTheListedClassesUseInternalInterfaces() {
+        assertThat(PACKAGES.usersOfInternals()).containsExactlyInAnyOrder("Main", "SignalLoop", "RunningRole");
+    }
 }
