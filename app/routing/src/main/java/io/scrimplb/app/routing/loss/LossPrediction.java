@@ -44,10 +44,15 @@ public final class LossPrediction {
 
     private static LostProtection compare(String application, List<FilterSpec> had, List<FilterSpec> left) {
         Map<String, Set<String>> admitted = admittedBy(had);
-        boolean widened = admittedBy(left).entrySet().stream()
+        Map<String, Set<String>> remaining = admittedBy(left);
+        boolean longerList = remaining.entrySet().stream()
                 .anyMatch(list -> admitted.containsKey(list.getKey())
                         && !admitted.get(list.getKey()).containsAll(list.getValue()));
-        return new LostProtection(application, kindsLost(had, left), widened);
+        // A user must be on each list of a login, so the login admits more users without one of them.
+        boolean fewerLists = Check.of(left).stream().anyMatch(check -> check.kind() == Check.Kind.LOGIN)
+                && Stream.of("emails", "groups")
+                        .anyMatch(kind -> admitted.containsKey(kind) && !remaining.containsKey(kind));
+        return new LostProtection(application, kindsLost(had, left), longerList || fewerLists);
     }
 
     /** Returns the entries of each kind of list that admits somebody. A kind that no filter has is missing. */

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.Plan;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -476,5 +478,21 @@ class LossReportsTest {
         serve(wiki(""));
 
         assertThat(outcome()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            , 'emails': '@a.test', 'groups': 'admins' | , 'emails': '@a.test'                     | true
+            , 'emails': '@a.test', 'groups': 'admins' | , 'groups': 'admins'                      | true
+            , 'groups': 'admins'                      | , 'emails': '@a.test'                     | true
+            , 'groups': 'admins'                      | ""                                        | true
+            , 'emails': '@a.test'                     | , 'emails': '@a.test', 'groups': 'admins' | false
+            """)
+    void anEditThatRemovesAListOfALoginIsPredictedToAdmitMore(String before, String after, boolean widened) {
+        Function<String, LossReports.Settings> login = lists -> new LossReports.Settings(
+                ApplicationDefaults.BUILT_IN, List.of(wiki("{'auth': {'login': 'sso'" + lists + "}}")));
+
+        assertThat(LossPrediction.of(login.apply(before), login.apply(after), Map.of(), List.of()))
+                .isEqualTo(widened ? List.of(new LostProtection("wiki", List.of(), true)) : List.of());
     }
 }
