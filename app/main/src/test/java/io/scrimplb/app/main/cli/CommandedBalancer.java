@@ -73,6 +73,7 @@ final class CommandedBalancer implements AutoCloseable {
     /** @param applications the entries of {@code backend-config.applications} */
     void configure(String applications) throws IOException {
         Files.writeString(directory.resolve("lb.yaml"), """
+                lb: true # Otherwise a backup would include this machine's default state directory, for a backend.
                 bind-address: 127.0.0.1
                 port: 0
                 admin-address: 127.0.0.1:0
@@ -96,7 +97,11 @@ final class CommandedBalancer implements AutoCloseable {
     /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
     void restartWith(List<Path> searchPath, Map<String, String> variables) throws Exception {
         stop();
-        locating = Map.of("SCRIMP_STATE_DIR", directory.resolve("state").toString());
+        locating = Map.of(
+                "SCRIMP_LB",
+                "true",
+                "SCRIMP_STATE_DIR",
+                directory.resolve("state").toString());
         Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
         environment.putAll(variables);
         environment.putAll(Map.of(
