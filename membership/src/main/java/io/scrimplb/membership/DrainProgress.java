@@ -15,7 +15,8 @@ import java.util.Set;
  *     them
  * @param unreachable other load balancers that dropped out of the cluster without notice and may still be sending
  *     requests to the backend
- * @param usage traffic details for each draining or paused application, by name
+ * @param usage traffic details for each draining or paused application, by name. For a backend that is leaving, also
+ *     for each application in {@code inFlight}
  */
 public record DrainProgress(
         long number,

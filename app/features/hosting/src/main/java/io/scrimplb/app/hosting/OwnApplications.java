@@ -58,6 +58,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private volatile Optional<LastChanges> history = Optional.empty();
     private volatile boolean hadAny;
     private volatile boolean moving;
+    private volatile boolean onlyStreamsLeft;
 
     OwnApplications(BalancerCore balancer) {
         this.cluster = balancer.cluster();
@@ -125,15 +126,13 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     @Override
     public void awaitMovedClients(Duration limit) {
-        if (moving) {
-            hosted.announcer().awaitMovedClients(limit);
-        }
+        onlyStreamsLeft = !moving || hosted.announcer().awaitMovedClients(limit);
     }
 
-    /** Waits for tunnelled requests from other load balancers to finish. */
+    /** Waits for tunnelled requests from other load balancers to finish, but not for streams that cannot move. */
     @Override
     public boolean drain(Duration limit) {
-        return hosted.tunnels().drain(limit);
+        return hosted.tunnels().drain(onlyStreamsLeft ? Duration.ZERO : limit) || onlyStreamsLeft;
     }
 
     @Override

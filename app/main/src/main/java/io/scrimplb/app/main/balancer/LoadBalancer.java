@@ -284,9 +284,7 @@ public final class LoadBalancer implements RunningRole {
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
-        // Only streams and the very last requests can be left in the tunnels, so they get no more than their minimum.
-        var unused = drainExtensions(System.nanoTime());
-        return clean;
+        return drainExtensions(start + limit.toNanos()) && clean;
     }
 
     /**

@@ -1,9 +1,11 @@
 package io.scrimplb.app.it.deploys;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
 import io.scrimplb.app.it.rig.Load;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
@@ -28,6 +30,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -150,6 +155,43 @@ class StandInIT {
         assertThat(stop.get()).isTrue();
     }
 
+    /** A peer that keeps sending requests looks like one whose request never ends. */
+    @Test
+    void aBusyPeerLeavesTimeForTheLastRequests() throws Exception {
+        var arrived = new Semaphore(0);
+        var answer = new CompletableFuture<String>();
+        application = rig.closing(TestEndpoint.of((request, in, out) -> {
+                    boolean slow = request.target().equals("/slow");
+                    if (slow) {
+                        arrived.release();
+                    }
+                    TestEndpoint.reply(out, slow ? answer.join() : "web");
+                }))
+                .port();
+        Started stopping = start(
+                "main",
+                hosting("chat")
+                        .andThen(
+                                config -> settings(config).putObject("timeouts").put("drain", "30s")));
+        Started peer = start("main", SECURED);
+        Waiting.routed(peer.port(), HOST, "web");
+        Future<Reply> last = postInBackground(peer);
+        arrived.acquire();
+
+        Future<Boolean> stop = stopInBackground(stopping);
+        try {
+            Waiting.until(
+                    "it has closed its ports",
+                    () -> stopping.balancer().proxy().boundListeners().isEmpty());
+            assertThatThrownBy(() -> stop.get(6, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        } finally {
+            answer.complete("done");
+        }
+
+        assertThat(last.get().body()).isEqualTo("done");
+        assertThat(stop.get()).isTrue();
+    }
+
     @Test
     void theOnlyLoadBalancerOfAChildStopsAsALoneOne() throws Exception {
         Started parent = start("top", config -> {});
@@ -253,6 +295,16 @@ class StandInIT {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
+    }
+
+    private static Future<Reply> postInBackground(Started entrance) {
+        var request = new FutureTask<>(() -> {
+            try (var connection = new HttpClientConnection(entrance.port())) {
+                return connection.post(HOST, "/slow");
+            }
+        });
+        new Thread(request, "slow request").start();
+        return request;
     }
 
     private static Future<Boolean> stopInBackground(Started stopping) {

@@ -34,6 +34,11 @@ public record DrainStatus(
         streams = Map.copyOf(streams);
     }
 
+    /** Returns whether all that is in flight belongs to applications that have no other endpoint. */
+    public boolean hasOnlyNeededInFlight() {
+        return needed.containsAll(inFlight.keySet());
+    }
+
     /** Returns whether all that is in flight are streams of applications that have no other endpoint. */
     public boolean hasOnlyStreamsThatCannotMove() {
         return inFlight.entrySet().stream()

@@ -130,8 +130,12 @@ public final class DrainTracker {
         return new FleetUsage(usage, unanswered, List.copyOf(unreachable));
     }
 
-    /** Waits up to {@code limit} until the status meets a condition. An interrupt ends the wait, and stays set. */
-    public synchronized void await(Predicate<DrainStatus> condition, Duration limit) {
+    /**
+     * Waits up to {@code limit} until the status meets a condition. An interrupt ends the wait, and stays set.
+     *
+     * @return whether the condition is met
+     */
+    public synchronized boolean await(Predicate<DrainStatus> condition, Duration limit) {
         long end = System.nanoTime() + limit.toNanos();
         try {
             for (long left = limit.toNanos(); left > 0 && !condition.test(status()); left = end - System.nanoTime()) {
@@ -140,6 +144,7 @@ public final class DrainTracker {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        return condition.test(status());
     }
 
     /**

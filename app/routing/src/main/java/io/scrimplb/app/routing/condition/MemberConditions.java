@@ -319,7 +319,11 @@ public final class MemberConditions implements MembershipEvents, Feature {
                         return;
                     }
                     DrainProgress answer = new DrainProgress(
-                            request.number(), work.inFlight(), work.needed(), List.of(), usage.to(handle, request));
+                            request.number(),
+                            work.inFlight(),
+                            work.needed(),
+                            List.of(),
+                            usage.to(handle, request, work));
                     if (!answer.equals(last)) {
                         answers.accept(id, answer);
                     }
@@ -382,14 +386,18 @@ public final class MemberConditions implements MembershipEvents, Feature {
         }
 
         /**
-         * Builds a traffic report for each application named in a backend's drain request.
+         * Builds a traffic report for each application named in a backend's drain request. A member that leaves also gets
+         * one for each application that is still in use, so that it can tell streams from requests.
          *
          * <p>As a side effect, probes the standby endpoints of applications that are being deployed. These endpoints get no
          * client traffic yet, so a probe is needed to report whether they work.
          */
-        Map<String, ApplicationUsage> to(String handle, DrainRequest request) {
+        Map<String, ApplicationUsage> to(String handle, DrainRequest request, MemberReports.RemainingWork work) {
             Set<String> names = new HashSet<>(request.holds().keySet());
             request.applications().forEach(drained -> names.add(Application.nameIn(drained)));
+            if (request.leaving()) {
+                names.addAll(work.inFlight().keySet());
+            }
             Set<String> deployed = request.holds().entrySet().stream()
                     .filter(hold -> hold.getValue() == HoldMode.CANARY || hold.getValue() == HoldMode.SWITCH)
                     .map(Map.Entry::getKey)

@@ -26,6 +26,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.ConditionReports;
+import io.scrimplb.app.routing.condition.DrainStatus;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
@@ -417,7 +418,7 @@ public final class Parents implements Feature {
 
     /** Waits until the parents have no request or session here for the applications that they now send elsewhere. */
     public void awaitMovedClients(Duration limit) {
-        drains.await(status -> status.needed().containsAll(status.inFlight().keySet()), limit);
+        drains.await(DrainStatus::hasOnlyNeededInFlight, limit);
     }
 
     /** Leaves the parent cluster gracefully. The tunnels stay open, so that requests in flight can finish. */

@@ -431,9 +431,19 @@ public final class Announcer implements Feature, MembershipEvents {
     /**
      * Waits until no request is in flight. It also waits for WebSockets and other streams, unless their application has
      * no other endpoint. Waiting for those would only delay the restart.
+     *
+     * <p>Such an application keeps getting new requests, so the wait for it takes only half of the time. The other half
+     * is left for the last requests.
+     *
+     * @return false if there is still something to wait for
      */
-    public void awaitMovedClients(Duration limit) {
-        drains.await(DrainStatus::hasOnlyStreamsThatCannotMove, limit);
+    public boolean awaitMovedClients(Duration limit) {
+        long start = System.nanoTime();
+        if (drains.await(DrainStatus::hasOnlyStreamsThatCannotMove, limit.dividedBy(2))) {
+            return true;
+        }
+        drains.await(DrainStatus::hasOnlyNeededInFlight, limit.minusNanos(System.nanoTime() - start));
+        return drains.status().hasOnlyStreamsThatCannotMove();
     }
 
     /** Returns whether the load balancers have reported that no requests are in flight. */
