@@ -150,10 +150,12 @@ make_arm64_root() {
   ln -s mawk "$new/usr/bin/awk"
   ln -s ../lib/jvm/default-java/bin/java "$new/usr/bin/"
   quietly java "$top/app/dist/archive/TrustStore.java" "$new/etc/ssl/certs/java/cacerts" "$new"/usr/share/ca-certificates/mozilla/*.crt
-  # Installing this package would register its emulators for the whole machine.
-  quietly env -C "$downloads" apt-get download qemu-user-static
-  dpkg-deb --fsys-tarfile "$downloads"/qemu-user-static_*.deb \
-    | tar -C "$new" -x ./usr/bin/qemu-aarch64-static ./usr/lib/binfmt.d/qemu-aarch64.conf
+  if [[ $(uname -m) != aarch64 ]]; then
+    # Installing this package would register its emulators for the whole machine.
+    quietly env -C "$downloads" apt-get download qemu-user-static
+    dpkg-deb --fsys-tarfile "$downloads"/qemu-user-static_*.deb \
+      | tar -C "$new" -x ./usr/bin/qemu-aarch64-static ./usr/lib/binfmt.d/qemu-aarch64.conf
+  fi
   mv "$new" "$roots/arm64"
   say "Debian for arm64 is ready"
 }

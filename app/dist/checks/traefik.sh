@@ -36,7 +36,8 @@ make_traefik_machine() {
 check_traefik() {
   [[ -x $traefik_tools/docker-compose ]] || missing "Traefik and Compose are missing; run: .ci/install full"
   check_private_sites
-  check_traefik_answers
+  # It needs oauth2-proxy, which is installed only on x86-64.
+  [[ $(uname -m) != x86_64 ]] || check_traefik_answers
 }
 
 check_traefik_answers() {

@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -247,6 +248,7 @@ class LoginIT {
     }
 
     @Test
+    @EnabledOnOs(architectures = "amd64", disabledReason = "oauth2-proxy is installed only on x86-64")
     void oauth2ProxyLogsInByForwardAuth() throws Exception {
         Path program = tool("oauth2-proxy-7.15.1/bin/oauth2-proxy");
         Scrimp provider = provider("/oauth2/callback");
