@@ -17,7 +17,7 @@ updates:
         versions: ["[2.43,)"]
 
   - package-ecosystem: github-actions
-    directories: [/, /.github/actions/debian]
+    directories: [/, /.github/actions/debian, /.github/actions/native]
     schedule:
       interval: monthly
     groups:

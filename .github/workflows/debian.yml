@@ -1,4 +1,4 @@
-# Runs a script of .ci as root in a Debian 12 container, on x86-64 and arm64.
+# Runs a command as root in a Debian 12 container, on x86-64 and arm64.
 name: Debian
 
 on:

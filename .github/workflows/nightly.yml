@@ -1,11 +1,10 @@
-# Runs each part of .ci/full on a machine of its own: every night, on request, and before a release.
+# Runs each part of .ci/full on a machine of its own: every night and on request. A release does not wait for it.
 name: Nightly
 
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
-  workflow_call:
 
 permissions:
   contents: read
@@ -32,3 +31,21 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with:
       command: .ci/full ${{ matrix.part }}
+
+  native:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/native
+      - uses: ./.github/actions/debian
+        with:
+          command: >-
+            install /checkout/app/target/scrimp scrimp-native &&
+            EXECUTABLE=scrimp-native .ci/full programs network floods protection compose

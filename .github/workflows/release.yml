@@ -1,6 +1,7 @@
-# A tag such as v1.0.0 publishes the release files, the image, and the site with the manual, install.sh and the APT repository.
-# app/docs/development/releasing.md lists the settings that the repository needs.
-# Any action in the jobs 'settings' and 'publish' could read the signing key, so each is pinned to a commit.
+# A tag such as v1.0.0-rc1 publishes the release files and the image, and needs no settings. A stable release such as v1.0.0
+# is also signed, and publishes the site with the manual, install.sh and the APT repository.
+# See app/docs/development/releasing.md.
+# Every action that could read the signing key is pinned to a commit.
 name: Release
 
 on:
@@ -14,65 +15,35 @@ jobs:
   settings:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
-    # The signing key is a secret of this environment, which only release tags may use.
-    environment: github-pages
+    # The signing key is a secret of github-pages. GitHub creates the other environment, without secrets or rules.
+    environment: ${{ contains(github.ref_name, '-') && 'pre-release' || 'github-pages' }}
     permissions:
       contents: read
       pages: read
+    outputs:
+      # Empty for a pre-release.
+      site: ${{ steps.check.outputs.site }}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - id: pages
-        uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
-      - run: app/dist/publish check
+      - id: check
+        run: app/dist/publish check
         env:
-          SITE_URL: ${{ steps.pages.outputs.base_url }}
           RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+          GH_TOKEN: ${{ github.token }}
 
-  tests:
+  gate:
     needs: settings
-    uses: ./.github/workflows/tests.yml
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: .ci/install gate && CI=true mvn -B -ntp verify
 
-  full:
-    needs: settings
-    uses: ./.github/workflows/nightly.yml
-
-  # The native executable is a preview. If it fails, the release is published without it.
-  native:
-    needs: [tests, full]
-    continue-on-error: true
+  # After the gate, so that nothing that its tests download can replace an uploaded file.
+  build:
+    needs: gate
     strategy:
       fail-fast: false
-      matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm]
-    runs-on: ${{ matrix.runner }}
-    timeout-minutes: 240
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with:
-          persist-credentials: false
-      - uses: graalvm/setup-graalvm@v1
-        with:
-          distribution: graalvm-community
-          java-version: "25"
-      - run: app/dist/build-native
-      - run: gunzip -c app/target/native/scrimp-*.gz >scrimp-native && chmod 755 scrimp-native
-      - uses: ./.github/actions/debian
-        with:
-          command: env EXECUTABLE=/src/scrimp-native .ci/full programs network floods protection compose
-      - uses: actions/upload-artifact@v4
-        with:
-          name: native-${{ matrix.runner }}
-          path: app/target/native/scrimp-*
-          if-no-files-found: error
-
-  # After the tests, so that nothing that they download can replace an uploaded file.
-  build:
-    needs: [tests, full, native]
-    # Also if 'native' has exceeded its time limit, which counts as a cancellation of that job.
-    if: ${{ !cancelled() && needs.tests.result == 'success' && needs.full.result == 'success' }}
-    strategy:
       matrix:
         include:
           - runner: ubuntu-24.04
@@ -81,7 +52,7 @@ jobs:
           - runner: ubuntu-24.04-arm
             files: scrimp-*-aarch64.tar*
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 30
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
@@ -92,32 +63,36 @@ jobs:
           distribution: temurin
           java-version: "17"
       - run: sudo apt-get update -q && sudo apt-get install -y -q --no-install-recommends asciidoctor binutils
+      - if: contains(github.ref_name, '-')
+        run: app/dist/set-version "${GITHUB_REF_NAME#v}"
       - run: app/dist/build
         env:
           IMAGE_BUILDER: docker
           DEBFULLNAME: ${{ vars.DEBFULLNAME }}
           DEBEMAIL: ${{ vars.DEBEMAIL }}
-      - name: The archive and the image run
+      - name: Check the image
         run: |
-          tar -C "$RUNNER_TEMP" -xf app/target/release/scrimp-*-linux-*.tar.gz
-          "$RUNNER_TEMP/scrimp-${GITHUB_REF_NAME#v}/bin/scrimp" --version | grep -F "${GITHUB_REF_NAME#v}"
           docker image rm scrimp-lb
-          docker load --input app/target/release/scrimp-*-image-*.tar
-          docker run --rm --pull never scrimp-lb --version | grep -F "${GITHUB_REF_NAME#v}"
-      - uses: actions/upload-artifact@v4
+          app/dist/try-image app/target/release/scrimp-*-image-*.tar "${GITHUB_REF_NAME#v}"
+      - name: Check the package, the archive and, for a stable release, install.sh
+        uses: ./.github/actions/debian
         with:
-          name: ${{ matrix.runner }}
+          command: >-
+            .ci/install debian && ln -s /checkout/app/target app/target &&
+            app/dist/check package archive ${{ !contains(github.ref_name, '-') && 'install' || '' }}
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release-${{ matrix.runner }}
           path: app/target/release/${{ matrix.files }}
           if-no-files-found: error
 
   publish:
-    needs: build
-    if: ${{ !cancelled() && needs.build.result == 'success' }}
+    needs: [settings, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     # One at a time, so that an older version cannot replace the site of a newer one.
     concurrency: publish
-    environment: github-pages
+    environment: ${{ contains(github.ref_name, '-') && 'pre-release' || 'github-pages' }}
     permissions:
       contents: write
       packages: write
@@ -127,14 +102,13 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - id: pages
-        uses: actions/configure-pages@983d7736d9b0ae728b81ab479565c72886d7745b # v5.0.0
-      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          pattern: "{ubuntu-24.04,ubuntu-24.04-arm}"
+          pattern: release-*
           merge-multiple: true
           path: app/target/release
       - name: Build the manual with the same MkDocs as .ci/run
+        if: needs.settings.outputs.site != ''
         run: |
           mkdir app/target/documentation
           docker run --rm --env SITE_URL --env SOURCE_URL --env DEBIAN_FRONTEND=noninteractive \
@@ -143,27 +117,68 @@ jobs:
               apt-get install -y -q --no-install-recommends mkdocs mkdocs-material python3-pymdownx
               /src/app/dist/build-manual /out'
         env:
-          SITE_URL: ${{ steps.pages.outputs.base_url }}
+          SITE_URL: ${{ needs.settings.outputs.site }}
           SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
-      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
-        with:
-          pattern: native-*
-          merge-multiple: true
-          path: app/target/native
       - id: release
         run: app/dist/publish release
         env:
-          SITE_URL: ${{ steps.pages.outputs.base_url }}
           RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
           REGISTRY: ghcr.io
           GH_TOKEN: ${{ github.token }}
       # Each attempt has its own artifact, because the deployment refuses two with the same name.
       - if: steps.release.outputs.latest == 'true'
-        uses: actions/upload-pages-artifact@7b1f4a764d45c48632c6b24a0339c27f5614fb0b # v4.0.0
+        uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
         with:
           name: site-${{ github.run_attempt }}
           path: app/target/site
       - if: steps.release.outputs.latest == 'true'
-        uses: actions/deploy-pages@d6db90164ac5ed86f2b6aed7e0febac5b3c0c03e # v4.0.5
+        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
         with:
           artifact_name: site-${{ github.run_attempt }}
+
+  # The native executable is a preview. It is built after the release, which it can therefore neither delay nor prevent.
+  native:
+    needs: publish
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - if: contains(github.ref_name, '-')
+        run: app/dist/set-version "${GITHUB_REF_NAME#v}"
+      - uses: ./.github/actions/native
+      - uses: actions/upload-artifact@v7
+        with:
+          name: native-${{ matrix.runner }}
+          path: app/target/native/scrimp-*
+          if-no-files-found: error
+
+  publish-native:
+    needs: native
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    concurrency: publish-native
+    environment: ${{ contains(github.ref_name, '-') && 'pre-release' || 'github-pages' }}
+    permissions:
+      contents: write
+      packages: write
+      pages: read
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: native-*
+          merge-multiple: true
+          path: app/target/native
+      - run: app/dist/publish native
+        env:
+          RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+          REGISTRY: ghcr.io
+          GH_TOKEN: ${{ github.token }}

@@ -4,7 +4,6 @@ on:
   push:
     branches: [main]
   pull_request:
-  workflow_call:
 
 permissions:
   contents: read
@@ -27,6 +26,8 @@ jobs:
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
+      # Chromium's sandbox needs user namespaces.
+      - run: sudo sysctl -q kernel.apparmor_restrict_unprivileged_userns=0
       # With CI=true, a test fails if its program is missing.
       - run: env -u CI mvn -B -ntp verify -Pslow-tests
 

@@ -3,7 +3,7 @@ description: Runs a command as root in a Debian 12 container, in a copy of the c
 
 inputs:
   command:
-    description: The program and its arguments, without quotes or other shell syntax.
+    description: A command for Bash. The original checkout, with its build output, is in /checkout.
     required: true
 
 runs:
@@ -13,7 +13,8 @@ runs:
     - uses: actions/setup-node@v5
       with:
         node-version: "22"
-    - uses: mamba-org/setup-micromamba@v2
+    # Pinned, because it also runs beside the files of a release.
+    - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       with:
         micromamba-binary-path: ${{ runner.temp }}/micromamba/micromamba
         init-shell: none
