@@ -11,15 +11,20 @@ import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.io.Json;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,6 +105,18 @@ final class ConsoleLoginTest {
                 : session.path("name").asText() + " " + session.path("role").asText() + " " + session.path("owner");
     }
 
+    /** Logs in, checks the end that is signed into the session's token, and returns the token. */
+    private static String assertLasts(Duration time, Callable<String> login) throws Exception {
+        Instant before = Instant.now().minusSeconds(1);
+        String token = login.call();
+        String content = token.substring(ClusterSecret.API_TOKEN_PREFIX.length(), token.lastIndexOf('.'));
+        long expires = Json.parse(Base64.getUrlDecoder().decode(content))
+                .path("expires")
+                .asLong();
+        assertThat(Instant.ofEpochSecond(expires).minus(time)).isBetween(before, Instant.now());
+        return token;
+    }
+
     @Test
     void theDomainShowsOnlyThePageToStrangersEvenOnThisMachine() throws Exception {
         lb.start(console(""));
@@ -124,6 +141,7 @@ final class ConsoleLoginTest {
                         .status())
                 .isEqualTo(403);
         assertThat(lb.admin("POST" + SESSION, " ".repeat(3_000), "").status()).isEqualTo(413);
+        assertThat(ask("POST" + SESSION, " ".repeat(3_000)).status()).isEqualTo(413);
         assertThat(ask("POST" + SESSION, "[".repeat(900) + "]".repeat(900)).body())
                 .contains("not JSON");
         assertThat(lb.plain(HOST, "GET /").headers("Location"))
@@ -217,7 +235,7 @@ final class ConsoleLoginTest {
         lb.start(common + console("operators: {users: {admin: " + HASH + "}}, viewers: {users: {bob: " + HASH + "}}"));
 
         assertThat(ask("GET" + SESSION, "").json().path("ways").toString()).contains("password");
-        String admin = token(logIn("admin", "secret"));
+        String admin = assertLasts(Duration.ofDays(7), () -> token(logIn("admin", "secret")));
         String bob = token(logIn("bob", "secret"));
         assertThat(who(admin)).isEqualTo("admin operator true");
         assertThat(who(bob)).isEqualTo("bob viewer false");
@@ -286,7 +304,8 @@ final class ConsoleLoginTest {
                 .isEqualTo(403);
         assertThat(who(land(ask("GET /login", "", "Cookie: Remote-Email=Bob@a.test"))))
                 .isEqualTo("bob@a.test viewer false");
-        String operator = land(ask("GET /login", "", "Cookie: Remote-Groups=staff, admins"));
+        String operator = assertLasts(
+                Duration.ofHours(12), () -> land(ask("GET /login", "", "Cookie: Remote-Groups=staff, admins")));
         assertThat(who(operator)).isEqualTo("u operator true");
 
         lb.reload(login + console("login: sso, viewers: {groups: admins}"));

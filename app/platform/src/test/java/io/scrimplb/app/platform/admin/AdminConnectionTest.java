@@ -17,10 +17,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Deadlines and limits of connections, with a clock set by the test. */
 class AdminConnectionTest {
-    private static final AdminConnection.Timeouts TIMEOUTS = AdminConnection.Timeouts.DEFAULT;
+    private static final Duration STEP = Duration.ofSeconds(10);
+    private static final Duration IDLE = Duration.ofSeconds(75);
 
     private final AdminHandler handler = new AdminHandler(
             new Authentication(
@@ -35,8 +38,8 @@ class AdminConnectionTest {
                     new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())))),
             Optional::empty,
             false);
-    private final AdminPipeline pipeline = new AdminPipeline(handler, TIMEOUTS);
-    private final EmbeddedChannel connection = new Connection("192.0.2.1");
+    private AdminPipeline pipeline = new AdminPipeline(handler, AdminConnection.Timeouts.DEFAULT);
+    private EmbeddedChannel connection = new Connection("192.0.2.1");
 
     private final class Connection extends EmbeddedChannel {
         private final String client;
@@ -70,10 +73,10 @@ class AdminConnectionTest {
         long steps = 10;
         for (int i = 1; i < steps; i++) {
             send("G");
-            pass(TIMEOUTS.step().dividedBy(steps));
+            pass(STEP.dividedBy(steps));
         }
         assertThat(connection.isOpen()).isTrue();
-        pass(TIMEOUTS.step().dividedBy(steps));
+        pass(STEP.dividedBy(steps));
         assertThat(connection.isOpen()).isFalse();
     }
 
@@ -115,12 +118,45 @@ class AdminConnectionTest {
     @Test
     void anIdleConnectionStaysOpenForAWhile() {
         send("GET /healthz HTTP/1.1\r\n\r\n");
-        pass(TIMEOUTS.idle().minusMillis(1));
+        pass(IDLE.minusMillis(1));
         send("GET /healthz HTTP/1.1\r\n\r\n");
-        pass(TIMEOUTS.idle().minusMillis(1));
+        pass(IDLE.minusMillis(1));
         assertThat(connection.isOpen()).isTrue();
         pass(Duration.ofMillis(1));
         assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void aRequestThatAProxyHasForwardedToTheSocketIsRefused() {
+        send("PUT /thing HTTP/1.1\r\nX-Forwarded-For: 203.0.113.7\r\n\r\n");
+
+        assertThat(received()).startsWith("HTTP/1.1 403");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/healthz, 127.0.0.1, 200",
+        "/healthz, 192.0.2.1, 401",
+        "/metrics, 127.0.0.1, 200",
+        "/metrics, 192.0.2.1, 401"
+    })
+    void onlyThisMachineReadsHealthAndMetricsWithoutAToken(String path, String client, int status) {
+        var noToken = new Authentication(
+                null,
+                Caller.ANONYMOUS,
+                List::of,
+                new FailedLoginLimiter(Runnable::run, () -> 0),
+                InstantSource.system());
+        var page = new ResourceTable.Page("GET", path, Access.READ, request -> Reply.text(200, "ok"));
+        connection.finishAndReleaseAll();
+        pipeline = new AdminPipeline(
+                new AdminHandler(noToken, null, new ResourceTable(List.of(page)), Optional::empty, false),
+                AdminConnection.Timeouts.DEFAULT);
+        connection = new Connection(client);
+
+        send("GET " + path + " HTTP/1.1\r\n\r\n");
+
+        assertThat(received()).startsWith("HTTP/1.1 " + status);
     }
 
     @Test

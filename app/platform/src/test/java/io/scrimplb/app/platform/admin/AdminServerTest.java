@@ -524,6 +524,8 @@ class AdminServerTest {
         assertThat(get("/api/v1/status", link).status()).isEqualTo(200);
         String[] frame = {BEARER, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: iframe"};
         assertThat(get("/api/v1/status", frame).status()).isEqualTo(403);
+        String[] fetch = {BEARER, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: no-cors", "Sec-Fetch-Dest: document"};
+        assertThat(get("/api/v1/status", fetch).status()).isEqualTo(403);
         assertThat(get("/api/v1/status", BEARER, "Sec-Fetch-Site: same-origin", "Sec-Fetch-Mode: cors")
                         .status())
                 .isEqualTo(200);

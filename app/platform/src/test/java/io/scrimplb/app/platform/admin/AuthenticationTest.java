@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 class AuthenticationTest {
     private static final String STRONG = "0123456789abcdef";
     private static final String WEAK = "hunter2";
+    private static final int BURST = 10;
     private static final ApiTokenKey KEY = ApiTokenKey.of(ClusterSecret.generate());
     private static final Instant NOW = Instant.parse("2027-01-02T03:04:05Z");
     private static final Claims CLAIMS = new Claims(List.of("a.example.com"), List.of(PortRange.of(443)));
@@ -99,9 +100,20 @@ class AuthenticationTest {
     }
 
     @Test
+    void aBackendKnowsNoRevocationsSoATokenOnlyReadsThereAndASessionIsRefused() throws Exception {
+        var backend =
+                new Authentication(null, Caller.ANONYMOUS, ApiTokens.readOnly(() -> List.of(KEY)), wrong, () -> NOW);
+        Instant end = NOW.plusSeconds(1);
+        String session = KEY.sign(new ApiToken("alice", Access.OPERATE, CLAIMS, end, "session"));
+
+        assertThat(caller(backend, token(Access.OPERATE, end)).access()).isEqualTo(Access.READ);
+        assertThat(refused(backend, "127.0.0.1", "Bearer " + session).status()).isEqualTo(401);
+    }
+
+    @Test
     void missingAndAmbiguousTokensAreRefusedButNotCounted() {
         Authentication authentication = authentication(WEAK, KEY);
-        for (int i = 0; i < 2 * FailedLoginLimiter.BURST; i++) {
+        for (int i = 0; i < 2 * BURST; i++) {
             assertThat(refused(authentication, "203.0.113.7").status()).isEqualTo(401);
             assertThat(refused(authentication, "203.0.113.7", "Basic " + WEAK).status())
                     .isEqualTo(401);
@@ -114,7 +126,7 @@ class AuthenticationTest {
     @Test
     void aShortAdminTokenCannotBeFoundByTryingMany() throws Exception {
         Authentication authentication = authentication(WEAK, KEY);
-        for (int i = 0; i < FailedLoginLimiter.BURST; i++) {
+        for (int i = 0; i < BURST; i++) {
             assertThat(refused(authentication, "203.0.113.7", "Bearer guess" + i)
                             .status())
                     .isEqualTo(401);
@@ -131,15 +143,23 @@ class AuthenticationTest {
                 .as("from another address")
                 .isEqualTo(Caller.ADMIN);
 
-        time = time.plus(FailedLoginLimiter.INTERVAL);
+        time = Duration.ofSeconds(6).minusMillis(1);
+        assertThat(refused(authentication, "203.0.113.7", "Bearer " + WEAK).status())
+                .isEqualTo(429);
+        time = Duration.ofSeconds(6);
         assertThat(caller(authentication, WEAK)).isEqualTo(Caller.ADMIN);
+        assertThat(refused(authentication, "203.0.113.7", "Bearer guess").status())
+                .isEqualTo(401);
+        assertThat(refused(authentication, "203.0.113.7", "Bearer " + WEAK).status())
+                .as("one guess for each six seconds")
+                .isEqualTo(429);
     }
 
     @Test
     void nobodyCanLockOutWhoHasALongAdminToken() throws Exception {
         Authentication authentication = authentication(STRONG, KEY);
         List<Integer> statuses = new ArrayList<>();
-        for (int i = 0; i < FailedLoginLimiter.BURST + 1; i++) {
+        for (int i = 0; i < BURST + 1; i++) {
             statuses.add(
                     refused(authentication, "203.0.113.7", "Bearer guess" + i).status());
         }
@@ -150,7 +170,7 @@ class AuthenticationTest {
     @Test
     void oneIpv6CustomerIsOneClient() {
         Authentication authentication = authentication(WEAK);
-        for (int i = 0; i < FailedLoginLimiter.BURST; i++) {
+        for (int i = 0; i < BURST; i++) {
             refused(authentication, "2001:db8:1:" + i + "::1", "Bearer guess");
         }
         assertThat(refused(authentication, "2001:db8:1:ffff::1", "Bearer guess").status())

@@ -42,6 +42,7 @@ final class TableExchangeTest {
         final List<Row> received = new ArrayList<>();
         CompletableFuture<?> inForce = CompletableFuture.completedFuture(true);
         Optional<String> diskFailure = Optional.empty();
+        boolean shares = true;
 
         Copy(SimulatedFleet.Process process) {
             rows = new MapStorage<>(
@@ -63,6 +64,11 @@ final class TableExchangeTest {
             received.addAll(entries);
             rows.merge(entries);
             return inForce;
+        }
+
+        @Override
+        public boolean isSharedWith(String peer) {
+            return shares;
         }
 
         @Override
@@ -153,6 +159,19 @@ final class TableExchangeTest {
         target.table.acceptOnlyFrom(peer -> true);
         fleet.run(500);
         assertThat(target.received).isEqualTo(rows(1));
+    }
+
+    @Test
+    void aPeerThatMayNotHaveTheTableGetsNoEntryByAskingForItDirectly() {
+        Copy source = start(a);
+        source.rows.merge(rows(1));
+        fleet.network.tap(message -> source.shares &= !message.topic().equals("rows-page"));
+
+        Copy target = start(b);
+        fleet.run(30_000);
+
+        assertThat(source.shares).isFalse();
+        assertThat(target.received).isEmpty();
     }
 
     @Test

@@ -32,10 +32,11 @@ class LocalCaTest {
     private record Node(LocalCa ca, CertificateRegistry registry) {}
 
     private final Map<Host, Node> nodes = new HashMap<>();
-    private final SimulatedFleet fleet = new SimulatedFleet(1, 2, this::open);
+    private final SimulatedFleet fleet = new SimulatedFleet(1, 3, this::open);
     private final Host first = fleet.hosts.get(0);
     private final Host second = fleet.hosts.get(1);
     private boolean trusted = true;
+    private Set<String> distrusted = Set.of();
 
     private void open(SimulatedFleet.Process process) {
         var registry = new CertificateRegistry(process.clock);
@@ -43,7 +44,7 @@ class LocalCaTest {
                 process.peers,
                 process.roster,
                 process.files,
-                peer -> trusted,
+                peer -> trusted && !distrusted.contains(peer.name()),
                 registry,
                 process.worker(),
                 process.clock);
@@ -117,6 +118,17 @@ class LocalCaTest {
         assertThat(nodes.get(first).ca().problems()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRevokedPeerThatStillTrustsUsNeitherGetsOurRootNorImposesItsOwn(boolean revokedOnePublishes) {
+        distrusted = Set.of(second.name);
+        start(first, second, fleet.hosts.get(2));
+
+        publish(revokedOnePublishes ? second : first, false);
+
+        assertThat(issuer(first)).isNotEqualTo(issuer(second));
+    }
+
     @Test
     void twoPublishedRootsAreReportedUntilTheOperatorFetchesTheWinner() {
         trusted = false;
@@ -181,6 +193,11 @@ class LocalCaTest {
         assertThat(nodes.get(first).registry().status())
                 .allMatch(status -> status.problem().isEmpty());
         // Apple's systems require this purpose and a limited lifetime.
+        assertThat(Duration.between(
+                        renewed.getNotBefore().toInstant(),
+                        first.process().clock.instant()))
+                .as("for clients with a slow clock")
+                .isBetween(Duration.ofHours(24), Duration.ofHours(25));
         assertThat(renewed.getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.1");
         assertThat(Duration.between(
                         renewed.getNotBefore().toInstant(),

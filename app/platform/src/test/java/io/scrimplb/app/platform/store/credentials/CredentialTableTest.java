@@ -22,6 +22,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What load balancers make of the sessions that they have begun and ended apart from each other. */
@@ -98,9 +99,28 @@ final class CredentialTableTest {
         meet(NOW);
         assertThat(other.all()).extracting(IssuedCredential::kind).containsExactly(Kind.ENDED_SESSION);
 
-        meet(END.plus(CredentialTable.KEEP_SESSIONS));
+        meet(END.plus(Duration.ofMinutes(59)));
+        assertThat(other.all()).as("for load balancers with a slow clock").hasSize(1);
+        meet(END.plus(Duration.ofHours(1)));
         assertThat(other.all()).isEmpty();
         assertThat(other.revoked()).isEmpty();
+    }
+
+    @Test
+    void aRevocationIsNeverForgotten() {
+        first.storage().merge(new Change(List.of(), Set.of("1".repeat(32))).entries());
+
+        meet(NOW.plus(Duration.ofDays(36_500)));
+
+        assertThat(List.of(first, other)).allMatch(table -> table.isRevoked("1".repeat(32)));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"JOIN_TOKEN", "TOKEN_MACHINE", "PROCESS"})
+    void noCredentialOfABackendHasTheRoleThatGetsEverySecret(Kind kind) {
+        assertThatThrownBy(() -> new IssuedCredential(
+                        "1".repeat(32), kind, "", "lb", Claims.UNLIMITED, "", "", NOW, Optional.empty()))
+                .hasMessageContaining("role of a load balancer");
     }
 
     @ParameterizedTest

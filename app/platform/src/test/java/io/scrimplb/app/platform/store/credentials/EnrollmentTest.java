@@ -21,7 +21,9 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.MachineKey;
 import io.scrimplb.testing.TestClock;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -36,6 +38,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two load balancers on the simulated network. */
 class EnrollmentTest {
@@ -251,6 +255,110 @@ class EnrollmentTest {
     }
 
     @Test
+    void anInvitationWorksUntilTheSecondOfItsEnd() {
+        MachineKey first = lb1.issue(Kind.INVITATION, "backend");
+        MachineKey second = lb1.issue(Kind.INVITATION, "backend");
+
+        clock.advance(Duration.ofHours(1).minusSeconds(1));
+        assertThat(lb1.enroll(first, MachineKey.generate())).contains("certificate");
+
+        clock.advance(Duration.ofSeconds(1));
+        assertThat(lb1.enroll(second, MachineKey.generate())).contains("expired at");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"backend, BACKEND", "lb, LOAD_BALANCER"})
+    void aRevokedMachineGetsNothingWithItsKeyOrItsInvitation(String label, Role role) {
+        MachineKey invitation = lb1.issue(Kind.INVITATION, label);
+        MachineKey machine = MachineKey.generate();
+        lb1.ask(invitation, machine, role);
+
+        lb1.write(new Change(List.of(), Set.of(machine.id())));
+
+        for (MachineKey proved : List.of(machine, invitation)) {
+            assertThat(lb2.ask(proved, machine, role)).startsWith("{\"refused\"");
+        }
+    }
+
+    @Test
+    void aRevokedTokenNeitherEnrollsNorRenewsAMachine() {
+        MachineKey token = lb1.issue(Kind.JOIN_TOKEN, "backend");
+        MachineKey machine = MachineKey.generate();
+        lb1.enroll(token, machine);
+        assertThat(lb1.enroll(machine, machine)).contains("certificate");
+
+        lb1.write(new Change(List.of(), Set.of(token.id())));
+
+        assertThat(lb1.enroll(token, MachineKey.generate())).contains("the token was revoked");
+        assertThat(lb1.enroll(machine, machine)).contains("the token was revoked");
+    }
+
+    @Test
+    void neitherARevokedKeyNorThatOfTheInvitationBecomesTheKeyOfAMachine() {
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
+        MachineKey revoked = MachineKey.generate();
+        lb1.write(new Change(List.of(), Set.of(revoked.id())));
+
+        assertThat(lb1.enroll(invitation, revoked)).contains("is already in use");
+        assertThat(lb1.enroll(invitation, invitation)).contains("is already in use");
+    }
+
+    @Test
+    void aMachineThatUsesARevokedInvitationInAPartitionIsRevokedWhenItHeals() {
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
+        MachineKey machine = MachineKey.generate();
+        network.partition("one");
+        lb1.write(new Change(List.of(), Set.of(invitation.id())));
+        assertThat(lb2.enroll(invitation, machine)).contains("certificate");
+
+        network.partition();
+        worker.runDue();
+
+        assertThat(List.of(lb1, lb2))
+                .allMatch(balancer -> balancer.store.table().isRevoked(machine.id()));
+    }
+
+    @Test
+    void aBackendLearnsWhichLoadBalancersAreRevoked() {
+        MachineKey revoked = MachineKey.generate();
+        MachineKey valid = MachineKey.generate();
+        for (MachineKey key : List.of(revoked, valid)) {
+            lb1.ask(lb1.issue(Kind.INVITATION, "lb"), key, Role.LOAD_BALANCER);
+        }
+        lb1.write(new Change(List.of(), Set.of(revoked.id())));
+
+        assertThat(lb1.enroll(lb1.issue(Kind.INVITATION, "backend"), MachineKey.generate()))
+                .contains(revoked.id())
+                .doesNotContain(valid.id());
+    }
+
+    @Test
+    void aMachineThatCannotBeSavedGetsNoCredential() throws IOException {
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
+        network.leave("two");
+        // No file can be created with this name, as on a full disk.
+        Files.createDirectories(lb1.files.path("credentials.json.new").resolve("in the way"));
+
+        assertThat(lb1.enroll(invitation, MachineKey.generate())).contains("cannot save its list of machines");
+    }
+
+    @Test
+    void theMachineOfATokenIsForgotten52DaysAfterItsLastRenewal() {
+        MachineKey machine = MachineKey.generate();
+        lb1.enroll(lb1.issue(Kind.JOIN_TOKEN, "backend"), machine);
+        clock.advance(Duration.ofDays(2));
+        lb1.enroll(machine, machine);
+
+        clock.advance(Duration.ofDays(52).minusSeconds(1));
+        worker.advance(CredentialTable.DEFINITION.interval());
+        assertThat(lb1.store.table().find(machine.id())).isPresent();
+
+        clock.advance(Duration.ofSeconds(1));
+        worker.advance(CredentialTable.DEFINITION.interval());
+        assertThat(lb1.enroll(machine, machine)).contains("has no record of");
+    }
+
+    @Test
     void onlyALoadBalancerGetsTheSecret() {
         MachineKey forBackend = lb1.issue(Kind.INVITATION, "backend");
         MachineKey machine = MachineKey.generate();
@@ -334,6 +442,10 @@ class EnrollmentTest {
 
         fill("0".repeat(32), 2 * CredentialTable.MAX_ENTRIES);
         assertThat(lb2.store.table().all()).hasSizeLessThanOrEqualTo(2 * CredentialTable.MAX_ENTRIES);
+        lb1.write(new Change(List.of(), Set.of(token.id())));
+        assertThat(lb2.store.table().isRevoked(token.id()))
+                .as("a full list takes a revocation")
+                .isTrue();
 
         clock.advance(EnrollmentService.TOKEN_MACHINE_LIFE.plus(CredentialTable.KEEP_EXPIRED));
         worker.advance(CredentialTable.DEFINITION.interval());
