@@ -223,6 +223,10 @@ class LeaseServiceTest {
         announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"));
         assertThat(file).content().contains("blog.test");
 
+        leases.end("blog", InetAddress.getByName("192.0.2.1"), Claims.UNLIMITED)
+                .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(file).as("after another machine has ended its own").content().contains("blog.test");
+
         leases.end("blog", HERE, Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(file).content().doesNotContain("blog.test");
     }

@@ -4,13 +4,18 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,7 +159,8 @@ class RegistryEndpointAddressTest {
                 "192.0.0.192",
                 "64:ff9b::a9fe:a9fe",
                 "2002:a9fe:a9fe::1",
-                "64:ff9b::7f00:1"
+                "64:ff9b::7f00:1",
+                "::a9fe:a9fe"
             })
     void metadataServicesOfCloudsAreRefused(String advertised) {
         cluster.joinBackends("web");
@@ -171,6 +177,35 @@ class RegistryEndpointAddressTest {
 
         cluster.announceAt("web", TOKEN, "10.0.0.7", http("blog", "a.test"));
         assertRefused("connects from 10.0.0.66. Its join token allows only the address that it connects from");
+    }
+
+    @Test
+    void aMemberWithATokenGetsNoAddressThatCannotBeComparedWithItsConnection() {
+        cluster.joinBackends("web");
+
+        cluster.registry.applyAnnouncement(
+                cluster.member("web"),
+                new Announcement(1, "10.0.0.7", List.of(http("blog", "a.test"))),
+                new MemberFacts(TOKEN, Optional.empty()));
+
+        assertRefused("10.0.0.7");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, 4000, 0", "false, true, 4000, 0", "true, true, 4001, 1"})
+    void neitherATokenNorAContainerReachesThePortOfADirectoryOnThisHost(
+            boolean token, boolean container, int port, int endpoints) {
+        cluster.registry.registerSelf(cluster.member("lb"), Set.of(4000));
+        cluster.backendAt("web", "127.0.0.1");
+        Application blog = http("blog", "a.test").withPort(port);
+
+        cluster.announceAt(
+                "web",
+                token ? TOKEN : Claims.UNLIMITED,
+                null,
+                container ? blog.withOrigin(new Origin(Origin.Kind.CONTAINER, "blog-1", 1)) : blog);
+
+        assertThat(cluster.endpoints("blog")).hasSize(endpoints);
     }
 
     @Test

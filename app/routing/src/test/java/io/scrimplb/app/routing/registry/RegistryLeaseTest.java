@@ -13,6 +13,7 @@ import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -80,6 +81,16 @@ class RegistryLeaseTest {
 
         assertThat(cluster.routes()).isEmpty();
         assertThat(cluster.registry.leaseEnded(id)).isFalse();
+    }
+
+    @Test
+    void theLeasesOfARevokedTokenEndAndTheirServersAreToBeDisconnected() {
+        announce(EXAMPLE_COM, "10.1.0.1", "10.1.0.1", http("blog", "blog.example.com"));
+        announce(Claims.UNLIMITED, "10.1.0.2", "10.1.0.2", http("shop", "shop.test"));
+
+        assertThat(cluster.registry.admitOnly(facts -> facts.claims().unlimited()))
+                .containsExactly(new InetSocketAddress("10.1.0.1", 3000));
+        assertThat(cluster.routes()).containsExactly("8080 shop.test / shop");
     }
 
     @Test

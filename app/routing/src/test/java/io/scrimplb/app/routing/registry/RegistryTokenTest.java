@@ -10,10 +10,14 @@ import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.spec.RouteSpec;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backend with a join token gets. */
 class RegistryTokenTest {
@@ -127,6 +131,36 @@ class RegistryTokenTest {
         assertThat(cluster.announce("web", EXAMPLE_ORG, announcement)).isTrue();
         assertThat(cluster.endpoints("blog")).isEmpty();
         assertThat(cluster.announce("web", EXAMPLE_ORG, announcement)).isFalse();
+    }
+
+    @Test
+    void aRevokedMemberThatIsStillConnectedCanNeitherAnnounceNorAsk() {
+        cluster.limited("web", EXAMPLE_COM, http("blog", "blog.example.com"));
+        var inquiry = new Inquiry(1, Inquiry.Question.REMOVING, "blog", "");
+        assertThat(cluster.registry.guardChange(cluster.member("web"), inquiry)).isPresent();
+
+        cluster.registry.admitOnly(facts -> !facts.claims().equals(EXAMPLE_COM));
+
+        cluster.announceAt("web", EXAMPLE_COM, null, http("blog", "blog.example.com"));
+        assertThat(cluster.routes()).isEmpty();
+        assertThat(cluster.registry.guardChange(cluster.member("web"), inquiry)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRevokedMemberDoesNotReturnFromTheDiskOrFromAnotherLoadBalancer(boolean fromDisk) {
+        cluster.limited("revoked", EXAMPLE_COM, http("blog", "blog.example.com"))
+                .limited("valid", EXAMPLE_ORG, http("shop", "shop.example.org"));
+        Registry restarted = cluster.restarted();
+        restarted.admitOnly(facts -> !facts.claims().equals(EXAMPLE_COM));
+
+        if (fromDisk) {
+            restarted.restore(cluster.registry.backendsToSave());
+        } else {
+            restarted.adopt(cluster.registry.backendsToSave());
+        }
+
+        assertThat(restarted.spec().routes()).extracting(RouteSpec::host).containsExactly("shop.example.org");
     }
 
     @Test

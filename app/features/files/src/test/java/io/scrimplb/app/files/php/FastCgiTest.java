@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.EOFException;
@@ -124,6 +128,46 @@ final class FastCgiTest {
         for (String path : List.of("/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
             assertThat(ask(port, "GET " + path).status()).as(path).isEqualTo(404);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/sub/b.txt, 200",
+        "/a.txt, 502",
+        "/docs/../sub/b.txt, 404",
+        "/docs/%2e%2e/sub/b.txt, 404",
+        "sub/b.txt, 404"
+    })
+    void aScriptSendsOnlyFilesOfInternalDirectoriesAndNoPathLeadsFromOneToAnother(String target, int status)
+            throws IOException {
+        List<SiteRules.Internal> internal = List.of(
+                new SiteRules.Internal("/sub", Optional.empty()), new SiteRules.Internal("/docs", Optional.empty()));
+        port = site.serve(new LocalTarget.Directory(
+                site.root(),
+                List.of("index.php"),
+                Optional.empty(),
+                false,
+                Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", php.getLocalPort())),
+                AllowedDirs.ANY,
+                new SiteRules(List.of(), List.of(), internal)));
+
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /");
+            try (ScriptRun run = new ScriptRun(php)) {
+                run.finish("X-Accel-Redirect: " + target + "\r\n\r\n");
+                assertThat(client.reply().status()).isEqualTo(status);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Basic, anna", "Certificate, ''"})
+    void theUserOfAScriptComesFromALoginAndNeverFromACertificate(String scheme, String user) throws IOException {
+        var context = new ScriptContext(
+                "HTTP/1.1", "1", "::1", false, new ScriptContext.User(scheme, "anna"), ScriptContext.Mount.ROOT);
+
+        assertThat(variables("GET /", ScriptContext.HEADER + ": " + context.format()))
+                .containsEntry("REMOTE_USER", user);
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -60,6 +61,7 @@ final class FileCacheTest {
                 SiteRules.NONE));
 
         try (RawHttp client = new RawHttp(port)) {
+            assertThat(client.ask("HEAD /i/f").status()).isEqualTo(200);
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
             RawHttp.Reply plain = client.ask("GET /i/f");
             assertThat(plain.body() + plain.header("connection")).isEqualTo("plain");
@@ -85,7 +87,9 @@ final class FileCacheTest {
         assertThat(keeps(cache, served, "/a.txt")).isTrue();
         assertThat(hits(cache, siteAt(site.root()), "/a.txt")).isFalse();
 
-        nowNanos += FileCache.LIFETIME_NANOS - 1;
+        nowNanos += Duration.ofMillis(749).toNanos();
+        assertThat(hits(cache, served, "/a.txt")).isTrue();
+        nowNanos = Duration.ofSeconds(1).toNanos() - 1;
         assertThat(hits(cache, served, "/a.txt"))
                 .as("the request that renews it")
                 .isFalse();
@@ -105,7 +109,7 @@ final class FileCacheTest {
         assertThat(keeps(cache, served, "/two")).isFalse();
         assertThat(keeps(cache, served, "/a.txt")).isTrue();
 
-        nowNanos += FileCache.LIFETIME_NANOS;
+        nowNanos += Duration.ofSeconds(1).toNanos();
         assertThat(keeps(cache, served, "/two")).isTrue();
     }
 

@@ -121,6 +121,10 @@ final class FileServerTest {
                     .isEqualTo("200 text/html home");
         }
         assertThat(ask(port, "GET /docs/").body()).isEqualTo("docs");
+        assertThat(ask(port, "GET /app.js", "Accept: text/html").body()).isEqualTo("home");
+        assertThat(ask(port, "GET /app.js").status())
+                .as("the fallback is not cached")
+                .isEqualTo(404);
         assertThat(ask(port, "GET /.env").status()).isEqualTo(404);
         assertThat(ask(port, "DELETE /users/7").header("allow")).isEqualTo("GET, HEAD");
     }
@@ -156,6 +160,9 @@ final class FileServerTest {
             site.write("app.js", "plain");
             site.write("app.js" + suffix, "in" + suffix);
         }
+        Instant written =
+                Files.getLastModifiedTime(site.root().resolve("app.js")).toInstant();
+        Files.setLastModifiedTime(site.root().resolve("app.js.gz"), FileTime.from(written.minusSeconds(59)));
         int port = site.serve();
         Set<String> tags = new HashSet<>();
 
@@ -186,8 +193,7 @@ final class FileServerTest {
         }
         assertThat(tags).hasSize(4);
 
-        Files.setLastModifiedTime(
-                site.root().resolve("app.js.gz"), FileTime.from(Instant.now().minusSeconds(3600)));
+        Files.setLastModifiedTime(site.root().resolve("app.js.gz"), FileTime.from(written.minusSeconds(60)));
         await("the stale copy is skipped")
                 .until(() ->
                         ask(port, "GET /app.js", "Accept-Encoding: gzip").body().equals("plain"));

@@ -194,7 +194,7 @@ final class ResolverTest {
 
         expect("/alias/b.txt 403", "/alias/missing 403", "/open/ 403", "/d/back/index.html 403");
         DocumentRoot root = new DocumentRoot(settings, refusal -> {});
-        for (String path : List.of("/index.html.gz", "/d", "/alias")) {
+        for (String path : List.of("/index.html.gz", "/d", "/alias", "/d/back/index.html")) {
             assertThat(new Resolver(settings, root, method)
                             .maySend(root.find(path).orElseThrow()))
                     .as(path)
@@ -291,6 +291,30 @@ final class ResolverTest {
     }
 
     @Test
+    void theIncludedFilesOfAPhpSiteAreNotSentButItsScriptsForBrowsersAre() throws IOException {
+        touch("config.inc", "config.INC.bak", "tool.phar", "menu.inc.js");
+
+        expect("/config.inc 404", "/config.INC.bak 404", "/tool.phar 404", "/menu.inc.js file /menu.inc.js");
+
+        configure("listing: false");
+        expect("/config.inc file /config.inc");
+    }
+
+    @Test
+    void sourceIsKnownByTheNameOfALinkAsWellAsByThatOfItsTarget() throws IOException {
+        link("config.php", "d/a.txt");
+
+        expect("/config.php 404");
+    }
+
+    @Test
+    void aFileHasNoSecondPathWithASlash() throws IOException {
+        configure("listing: false");
+
+        expect("/d/a.txt/ 404");
+    }
+
+    @Test
     void followsLinksOnlyWhereTheSiteAsksAndTheOperatorAllows() throws IOException {
         touch("../storage/a.png", "../storage/closed/sub/a", "../.env", "../other/a", "../../outside/a");
         write("../.htaccess", DENY);
@@ -380,6 +404,11 @@ final class ResolverTest {
         expect("/ 404");
         configure("@/site/index.php", "php: 'unix:@/s'");
         expect("/d/index.php run /index.php");
+
+        touch(".env");
+        link("settings.txt", ".env");
+        configure("@/site/settings.txt", "listing: false");
+        expect("/ 404");
     }
 
     @Test

@@ -148,6 +148,19 @@ final class AddressHolderTest {
         assertThat(addressOf(new ContainerTarget("game", "web", 80, true))).contains("127.0.0.1:8002");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"80/tcp", "80/udp"})
+    void aPublishedPortThatAnotherContainerHasGotCastsDoubtOnItsFormerOwner(String port) {
+        publish(port, 8001);
+        start(vpn);
+        ObjectNode next = container("next", "172.17.0.3", 80);
+        assertThat(table.contradictedBy(Container.of(next, Set.of()))).isEmpty();
+
+        next.withObject("/NetworkSettings").set("Ports", vpn.at("/NetworkSettings/Ports"));
+
+        assertThat(table.contradictedBy(Container.of(next, Set.of()))).containsExactly("vpn");
+    }
+
     private void publish(String port, int onHost) {
         vpn.withObject("/NetworkSettings/Ports").putArray(port).addObject().put("HostPort", "" + onHost);
     }

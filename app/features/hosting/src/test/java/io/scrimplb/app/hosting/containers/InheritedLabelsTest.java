@@ -129,7 +129,11 @@ final class InheritedLabelsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"scrimp.paths=/admin, 0", "scrimp.paths=/admin scrimp.filters.0.allow=10.0.0.0/8, 1"})
+    @CsvSource({
+        "scrimp.paths=/admin, 0",
+        "scrimp.paths=/admin scrimp.filters.0.alow=10.0.0.0/8, 1",
+        "scrimp.paths=/admin scrimp.filters.0.allow=10.0.0.0/8, 1"
+    })
     void withAnUnknownImageAContainerIsNotServedAndOnlyAProtectedPathIsClosed(String labels, int closed) {
         ContainerLabels read = InheritedLabels.read(
                 Container.of(json(DOMAIN + " " + labels), Set.of()),
@@ -138,8 +142,16 @@ final class InheritedLabelsTest {
                 TraefikDefinitions.Shared.NONE);
 
         assertThat(read.applications()).isEmpty();
-        assertThat(read.problems()).singleElement().asString().contains("cannot be inspected (403)");
+        assertThat(read.problems()).last().asString().contains("cannot be inspected (403)");
         assertThat(read.closed()).hasSize(closed);
+    }
+
+    @Test
+    void withAnUnknownImageNoLabelCountsAsTheContainersOwn() {
+        Container container = Container.of(json("traefik.http.middlewares.auth.compress=true"), Set.of());
+
+        assertThat(InheritedLabels.own(container, Image.unknown("403")).labels())
+                .isEmpty();
     }
 
     @Test
