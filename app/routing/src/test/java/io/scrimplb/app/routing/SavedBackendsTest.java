@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SavedBackendsTest {
+    private static final Duration MAX_AGE = Duration.ofHours(1);
     private static final Instant NOW = Instant.parse("2026-12-18T12:00:00Z");
 
     @TempDir
@@ -169,7 +170,23 @@ class SavedBackendsTest {
     void oldBackendsAndThoseOfAnotherClusterAreNotRead() {
         write(backend(Claims.UNLIMITED));
         assertThat(read("two", NOW)).isEmpty();
-        assertThat(read("one", NOW.plus(SavedBackends.MAX_AGE).plusSeconds(1))).isEmpty();
+        assertThat(read("one", NOW.plus(MAX_AGE).plusSeconds(1))).isEmpty();
+    }
+
+    @Test
+    void anUnchangedFileIsWrittenEveryFiveMinutesSoThatItNeverGetsTooOld() throws IOException {
+        try (Run table = table("one", NOW)) {
+            table.open();
+            table.keep(List.of(backend(Claims.UNLIMITED)));
+            table.assertWritesWithoutClosing();
+            Files.delete(file());
+
+            table.worker.advance(Duration.ofMinutes(4));
+            assertThat(file()).doesNotExist();
+
+            table.worker.advance(Duration.ofMinutes(1));
+            assertThat(file()).exists();
+        }
     }
 
     @Test
@@ -182,7 +199,7 @@ class SavedBackendsTest {
                 assertThat(known).hasSize(1);
                 table.keep(known);
             }
-            now = now.plus(SavedBackends.MAX_AGE);
+            now = now.plus(MAX_AGE);
         }
         assertThat(read("one", now.plusSeconds(1))).isEmpty();
     }

@@ -32,6 +32,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Host names of static applications while DNS answers change. */
 class StaticBackendsTest {
+    private static final Duration LOOKUP_PAUSE = Duration.ofSeconds(1);
+    private static final Duration CONTAINER_WAIT = Duration.ofMillis(500);
+
     private final Map<String, List<String>> dns = new ConcurrentHashMap<>();
     private final List<List<StaticBackend>> changes = new ArrayList<>();
     private final ManualWorker timers = new ManualWorker();
@@ -110,12 +113,12 @@ class StaticBackendsTest {
         int before = changes.size();
 
         dns.put("shop.test", List.of("192.0.2.2", "192.0.2.1"));
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
         assertThat(changes).as("another order is no change").hasSize(before);
 
         dns.put("shop.test", List.of("192.0.2.3"));
-        timers.advance(WatchedHosts.PAUSE);
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
+        timers.advance(LOOKUP_PAUSE);
         assertThat(changes).hasSize(before + 1);
         assertThat(last()).containsExactly(at("192.0.2.3"));
     }
@@ -127,7 +130,7 @@ class StaticBackendsTest {
         int before = changes.size();
         dns.clear();
 
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
 
         assertThat(changes).hasSize(before);
         assertThat(use("shop.test")).as("after a reload").containsExactly(at("192.0.2.1"));
@@ -140,11 +143,11 @@ class StaticBackendsTest {
         assertThat(use(name)).containsExactly(at(address));
 
         dns.clear();
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
         assertThat(last()).singleElement().matches(InetSocketAddress::isUnresolved);
 
         dns.put(name, List.of(address));
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
         assertThat(last()).containsExactly(at(address));
     }
 
@@ -156,13 +159,30 @@ class StaticBackendsTest {
         List<Runnable> hanging = new ArrayList<>();
         lookups = hanging::add;
 
-        timers.advance(WatchedHosts.PAUSE.plus(WatchedHosts.CONTAINER_WAIT));
+        timers.advance(LOOKUP_PAUSE.plus(CONTAINER_WAIT));
         assertThat(last()).filteredOn(address -> !address.isUnresolved()).containsExactly(at("192.0.2.1"));
 
         timers.advance(Duration.ofMinutes(1));
         assertThat(hanging).as("one lookup for each name").hasSize(2).allSatisfy(Runnable::run);
         timers.runDue();
         assertThat(last()).containsExactly(at("172.18.0.2"), at("192.0.2.1"));
+    }
+
+    @Test
+    void aSlowLookupKeepsTheAddressOfAContainerForHalfASecond() {
+        dns.put("shop", List.of("172.18.0.2"));
+        use("shop");
+        List<Runnable> hanging = new ArrayList<>();
+        lookups = hanging::add;
+        for (int millis = 0; millis < 2_000 && hanging.isEmpty(); millis++) {
+            timers.advance(Duration.ofMillis(1));
+        }
+
+        timers.advance(CONTAINER_WAIT.minusMillis(2));
+        assertThat(last()).containsExactly(at("172.18.0.2"));
+
+        timers.advance(Duration.ofMillis(2));
+        assertThat(last()).allMatch(InetSocketAddress::isUnresolved);
     }
 
     @Test
@@ -192,7 +212,7 @@ class StaticBackendsTest {
         assertThat(use("shop.test").get(0).isUnresolved()).isTrue();
 
         dns.put("shop.test", List.of("192.0.2.1"));
-        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(LOOKUP_PAUSE);
 
         assertThat(last()).containsExactly(at("192.0.2.1"));
     }

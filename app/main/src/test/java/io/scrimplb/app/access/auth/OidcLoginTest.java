@@ -8,9 +8,12 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.access.auth.CookieClient.Reply;
+import io.scrimplb.app.access.auth.oidc.LoginAttempt;
+import io.scrimplb.app.access.auth.oidc.SessionKeys;
 import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.cli.AdminClient;
@@ -33,6 +36,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -312,6 +316,34 @@ class OidcLoginTest {
 
         assertThat(browser.open(ofVictim).status()).isEqualTo(302);
         assertRefused(ofVictim);
+    }
+
+    @Test
+    void aLoginHasToBeFinishedWithinAnHour() throws Exception {
+        assertRefused(begunEarlier(Duration.ofHours(1)));
+
+        assertThat(browser.open(begunEarlier(Duration.ofMinutes(50))).header("Location"))
+                .isEqualTo(WIKI);
+    }
+
+    /** Returns the callback of a login whose state says that it began some time ago. */
+    private String begunEarlier(Duration age) throws Exception {
+        String callback = callback(WIKI, claims -> {});
+        String state = TestProvider.parameters(callback).get("state");
+        String name = state.substring(0, 8);
+        String id = name + "=" + browser.cookies("wiki.test").get("__Host-scrimp_login-" + name);
+        var config = new LoginConfig.Oidc(
+                URI.create(provider.url()),
+                "scrimp",
+                Optional.of(TestProvider.SECRET),
+                Optional.empty(),
+                List.of(),
+                age);
+        SessionKeys keys = SessionKeys.of("sso", config, List.of(ClusterSecret.parse(CLUSTER_SECRET, false)));
+        LoginAttempt begun = keys.attempt(state.substring(8), "https://wiki.test", id);
+        var earlier = new LoginAttempt(
+                begun.verifier(), begun.created() - age.toSeconds(), begun.origin(), begun.target(), begun.groups());
+        return callback.replace(state, name + keys.seal(earlier, "https://wiki.test", id));
     }
 
     @Test

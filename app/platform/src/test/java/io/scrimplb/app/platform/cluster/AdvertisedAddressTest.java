@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which address a backend advertises while the host's addresses change. */
 class AdvertisedAddressTest {
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final InetAddress LAN = address("192.0.2.10");
     private static final InetAddress OTHER_LAN = address("198.51.100.10");
@@ -83,7 +85,7 @@ class AdvertisedAddressTest {
         byDefault = null;
         found = address("172.17.0.1");
         assertThat(own.update(now)).isEmpty();
-        now += AdvertisedAddress.GRACE_PERIOD.toNanos();
+        now += GRACE_PERIOD.toNanos();
         assertThat(own.update(now)).isEmpty();
 
         routed(LAN);
@@ -100,8 +102,10 @@ class AdvertisedAddressTest {
         byDefault = null;
         forOthers.add(OTHER_LAN);
         found = OTHER_LAN;
+
         assertThat(own.update(now)).isEmpty();
-        now += AdvertisedAddress.GRACE_PERIOD.toNanos();
+        assertThat(own.update(now + GRACE_PERIOD.toNanos() - 1)).isEmpty();
+        now += GRACE_PERIOD.toNanos();
         assertThat(own.update(now)).contains(OTHER_LAN);
 
         routed(LAN);

@@ -5,16 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class PauseDetectorTest {
+    private static final long LONGEST_WAIT_MILLIS = 10_000;
+    private static final long PAUSE_MILLIS = 5_000;
+
     private long now;
     private final PauseDetector pauses = new PauseDetector(() -> now);
 
     @Test
     void onlyNewsFromAfterAPauseEndIt() {
-        now += PauseDetector.PAUSE_MILLIS - 1;
+        now += PAUSE_MILLIS - 1;
         assertThat(pauses.isStale()).isFalse();
         long before = now;
 
-        now += PauseDetector.PAUSE_MILLIS;
+        now += PAUSE_MILLIS;
         pauses.markCaughtUp(before);
         assertThat(pauses.isStale()).isTrue();
 
@@ -24,11 +27,11 @@ class PauseDetectorTest {
 
     @Test
     void withoutNewsItEndsAfterAWhile() {
-        long woke = now += PauseDetector.PAUSE_MILLIS;
+        long woke = now += PAUSE_MILLIS;
         while (pauses.isStale()) {
             now += 1_000;
         }
 
-        assertThat(now - woke).isEqualTo(PauseDetector.LONGEST_WAIT_MILLIS);
+        assertThat(now - woke).isEqualTo(LONGEST_WAIT_MILLIS);
     }
 }

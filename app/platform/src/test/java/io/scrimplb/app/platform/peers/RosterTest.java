@@ -17,6 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class RosterTest {
+    private static final Duration MAX_AWAY = Duration.ofDays(7);
+    private static final Duration MAX_STOPPED = Duration.ofHours(1);
+    private static final Duration REPLACEMENT = Duration.ofSeconds(30);
     private static final long TEN_MINUTES = 600_000;
 
     private final SimulatedFleet fleet = new SimulatedFleet(1, 3, process -> {});
@@ -117,7 +120,9 @@ final class RosterTest {
         settle();
         assertThat(roster(a).unaccounted()).isEmpty();
 
-        fleet.run(Roster.MAX_STOPPED.toMillis());
+        fleet.run(MAX_STOPPED.minusMinutes(1).toMillis());
+        assertThat(roster(a).away()).containsExactly("lb-c");
+        fleet.run(Duration.ofMinutes(1).toMillis());
         assertThat(roster(a).away()).isEmpty();
     }
 
@@ -130,7 +135,7 @@ final class RosterTest {
         assertThat(roster(a).unreachable()).containsExactly("lb-c");
         assertThat(roster(a).lost()).isEmpty();
 
-        fleet.run(Roster.REPLACEMENT.toMillis());
+        fleet.run(REPLACEMENT.toMillis());
         assertThat(roster(a).lost()).containsOnlyKeys("lb-c");
     }
 
@@ -164,7 +169,7 @@ final class RosterTest {
     void oneThatIsAwayForAWeekIsForgotten() {
         b.kill();
         c.kill();
-        fleet.run(Roster.MAX_AWAY.toMillis() - 1_000);
+        fleet.run(MAX_AWAY.toMillis() - 1_000);
         assertThat(roster(a).away()).hasSize(2);
         settle();
         assertThat(roster(a).away()).isEmpty();

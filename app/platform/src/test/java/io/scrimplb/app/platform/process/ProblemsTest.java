@@ -26,6 +26,15 @@ final class ProblemsTest {
     }
 
     @Test
+    void aReportedProblemIsShownForTenMinutes() {
+        Problems problems = new Problems();
+        problems.report(TestProblems.of("cluster", "a stranger", Instant.EPOCH));
+
+        assertThat(problems.recent(Instant.EPOCH.plusSeconds(599))).hasSize(1);
+        assertThat(problems.recent(Instant.EPOCH.plusSeconds(601))).isEmpty();
+    }
+
+    @Test
     void aProblemKeepsItsFirstTimeOnlyWhileItLasts() {
         Problems problems = new Problems();
         Problem first = TestProblems.of("dns", "port in use", Instant.EPOCH);

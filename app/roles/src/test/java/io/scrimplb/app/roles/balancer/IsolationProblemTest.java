@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.testing.TestClock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class IsolationProblemTest {
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private final TestClock clock = new TestClock(START);
@@ -18,7 +20,9 @@ class IsolationProblemTest {
 
     private Optional<Problem> afterTheGracePeriod() {
         assertThat(isolation.check()).isEmpty();
-        clock.advance(IsolationProblem.GRACE_PERIOD);
+        clock.advance(GRACE_PERIOD.minusSeconds(1));
+        assertThat(isolation.check()).isEmpty();
+        clock.advance(Duration.ofSeconds(1));
         return isolation.check();
     }
 
@@ -40,7 +44,7 @@ class IsolationProblemTest {
         assertThat(isolation.check()).isEmpty();
 
         why = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("no answer"));
-        assertThat(afterTheGracePeriod().orElseThrow().since()).isEqualTo(START.plus(IsolationProblem.GRACE_PERIOD));
+        assertThat(afterTheGracePeriod().orElseThrow().since()).isEqualTo(START.plus(GRACE_PERIOD));
     }
 
     @Test

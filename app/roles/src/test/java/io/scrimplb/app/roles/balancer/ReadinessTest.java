@@ -15,6 +15,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
+    private static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
+
     private long nanos = -1_000;
     private boolean inNoCluster;
     private Optional<ClusterProblem> isolation = Optional.empty();
@@ -54,7 +59,7 @@ class ReadinessTest {
     @Test
     void theWaitForBackendsIsLimited() {
         readiness.start();
-        nanos += Readiness.SETTLE_NANOS;
+        nanos += SETTLE_NANOS;
         assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -64,7 +69,7 @@ class ReadinessTest {
     void itWaitsLongerWhileItHasNothingToServe() {
         serves = false;
         readiness.start();
-        nanos += Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        nanos += SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -75,7 +80,7 @@ class ReadinessTest {
         serves = false;
         readiness.markReplacing();
         readiness.start();
-        nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
+        nanos += SETTLE_WHILE_REPLACING_NANOS;
         assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -88,7 +93,7 @@ class ReadinessTest {
         nanos += TimeUnit.SECONDS.toNanos(20);
         assertWaitsFor("waiting for the backends to announce");
         serves = true;
-        nanos += Readiness.SETTLE_NANOS;
+        nanos += SETTLE_NANOS;
         assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -98,10 +103,10 @@ class ReadinessTest {
     void theWaitForBackendsBeginsWhenItFindsItsCluster() {
         inNoCluster = true;
         readiness.start();
-        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        nanos += 2 * SETTLE_WITHOUT_ROUTES_NANOS;
         inNoCluster = false;
         sees(2);
-        nanos += Readiness.SETTLE_NANOS;
+        nanos += SETTLE_NANOS;
         assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -111,7 +116,7 @@ class ReadinessTest {
     void aLookBeforeItIsToldOfTheJoinDoesNotEndTheWait() {
         inNoCluster = true;
         readiness.start();
-        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        nanos += 2 * SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("not in a cluster");
         inNoCluster = false;
         assertWaitsFor("waiting for the backends to announce");
@@ -123,7 +128,7 @@ class ReadinessTest {
         answered = true;
         serves = false;
         readiness.start();
-        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        nanos += 2 * SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("a seed does not answer");
 
         sees(2);
@@ -136,7 +141,7 @@ class ReadinessTest {
 
     @Test
     void theWaitForAMissedClusterIsLimited() {
-        assertIsolationEndsAfter(Readiness.ISOLATION_NANOS);
+        assertIsolationEndsAfter(ISOLATION_NANOS);
     }
 
     @Test
@@ -146,7 +151,7 @@ class ReadinessTest {
         assertThat(readiness.whyIsolated()).isEmpty();
 
         readiness.start();
-        nanos += 2 * Readiness.ISOLATION_NANOS;
+        nanos += 2 * ISOLATION_NANOS;
         assertThat(readiness.notReady()).isEmpty();
         assertThat(readiness.whyIsolated()).isEqualTo(isolation);
 
@@ -157,7 +162,7 @@ class ReadinessTest {
     @Test
     void aProcessThatReplacesAnotherWaitsLessForAMissedCluster() {
         readiness.markReplacing();
-        assertIsolationEndsAfter(Readiness.SETTLE_WHILE_REPLACING_NANOS);
+        assertIsolationEndsAfter(SETTLE_WHILE_REPLACING_NANOS);
     }
 
     @Test
@@ -166,7 +171,7 @@ class ReadinessTest {
         readiness.markReplacing();
         sees(1);
         readiness.start();
-        nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
+        nanos += SETTLE_WHILE_REPLACING_NANOS;
         sees(2);
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -177,7 +182,7 @@ class ReadinessTest {
         readiness.markReplacing();
         sees(1);
         readiness.start();
-        nanos += 2 * Readiness.SETTLE_NANOS;
+        nanos += 2 * SETTLE_NANOS;
         sees(3);
         assertWaitsFor("waiting for the backends to announce");
     }
@@ -196,9 +201,9 @@ class ReadinessTest {
     void theWaitForBackendsBeginsWithTheFirstOtherMemberEvenIfNobodyAskedBefore() {
         sees(1);
         readiness.start();
-        nanos += 2 * Readiness.ISOLATION_NANOS;
+        nanos += 2 * ISOLATION_NANOS;
         sees(2);
-        nanos += Readiness.SETTLE_NANOS;
+        nanos += SETTLE_NANOS;
         sees(1);
         sees(2);
         assertWaitsFor("waiting for the backends to announce");

@@ -30,6 +30,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Leases on load balancers that lose messages, restart, and have different clocks. */
@@ -176,11 +177,38 @@ class LeaseHistoryTest {
         balancers.get(1).restart(Duration.ofHours(1));
         balancers.get(0).end(BLOG.id());
 
-        pass(LeaseTable.TOMBSTONE_LIFETIME.minusMinutes(1));
+        pass(Duration.ofHours(2).minusMinutes(1));
         assertThat(balancers)
                 .allSatisfy(balancer -> assertThat(file(balancer)).content().contains(BLOG.id()));
         pass(Duration.ofMinutes(2));
         assertThat(balancers).allSatisfy(balancer -> assertThat(file(balancer)).isEmptyFile());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"59, true", "61, false"})
+    void aSavedLeaseIsRestoredForAnHourAfterItsEnd(int minutes, boolean restored) {
+        start(new Random(1), 1, 0);
+        Balancer balancer = balancers.get(0);
+        balancer.announce(BLOG, LENGTH);
+        Duration downtime = LENGTH.plusMinutes(minutes);
+
+        balancer.restart(downtime);
+        pass(downtime.plusSeconds(1));
+
+        assertThat(balancer.served.contains(BLOG.id())).isEqualTo(restored);
+    }
+
+    @Test
+    void theLeasesOfARevokedTokenEndAndAreNotFetchedAgain() {
+        start(new Random(1), 2, 0);
+        balancers.get(0).announce(BLOG, LENGTH);
+        pass(Duration.ofSeconds(1));
+
+        balancers.get(1).table.admitOnly(facts -> false);
+        pass(Duration.ofMinutes(1));
+
+        assertThat(balancers.get(0).served).containsExactly(BLOG.id());
+        assertThat(balancers.get(1).served).isEmpty();
     }
 
     private static Path file(Balancer balancer) {
@@ -210,6 +238,11 @@ class LeaseHistoryTest {
                         .timeMillis())
                 .isEqualTo(defined)
                 .isPositive();
+
+        pass(Duration.ofSeconds(13));
+        assertThat(file(balancer)).hasContent(saved);
+        pass(Duration.ofSeconds(2));
+        assertThat(file(balancer)).content().isNotEqualTo(saved);
     }
 
     @Test

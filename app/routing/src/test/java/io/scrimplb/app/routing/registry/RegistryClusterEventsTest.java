@@ -27,6 +27,9 @@ import org.junit.jupiter.api.Test;
 
 /** How the registry reacts to cluster events. */
 class RegistryClusterEventsTest {
+    private static final Duration MISSING_AFTER = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+
     private final TestCluster cluster = new TestCluster();
 
     @BeforeEach
@@ -149,7 +152,9 @@ class RegistryClusterEventsTest {
         assertThat(cluster.registry.checked(cluster.endpoint("web2"), true)).isFalse();
         assertThat(cluster.endpoints("blog")).containsExactly("web2");
 
-        cluster.pass(Registry.CHECK_INTERVAL);
+        cluster.pass(CHECK_INTERVAL.minusMillis(1));
+        assertThat(cluster.registry.takeEndpointsToCheck()).isEmpty();
+        cluster.pass(Duration.ofMillis(1));
         assertThat(cluster.registry.takeEndpointsToCheck()).hasSize(2);
         assertThat(cluster.registry.checked(cluster.endpoint("web1"), true)).isTrue();
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
@@ -165,7 +170,7 @@ class RegistryClusterEventsTest {
         cluster.registry.checked(before, false);
         assertThat(cluster.registry.spec()).isEqualTo(spec);
         cluster.announceAt("web1", "10.0.7.7", http("blog"), http("news"));
-        cluster.pass(Registry.CHECK_INTERVAL);
+        cluster.pass(CHECK_INTERVAL);
         assertThat(cluster.registry.takeEndpointsToCheck()).isEmpty();
     }
 
@@ -254,8 +259,9 @@ class RegistryClusterEventsTest {
     @Test
     void aMissingBackendIsAProblemUntilItReturns() {
         cluster.leaveAll();
+        cluster.pass(MISSING_AFTER.minusSeconds(1));
         assertThat(cluster.problems()).isEmpty();
-        cluster.pass(KnownMember.MISSING_AFTER);
+        cluster.pass(Duration.ofSeconds(1));
         assertThat(cluster.problems())
                 .hasSize(2)
                 .allMatch(problem -> problem.contains(

@@ -21,6 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RolloutsTest {
+    private static final Duration REPORT_LIFETIME = Duration.ofSeconds(15);
+    private static final Duration FORGET = Duration.ofMinutes(10);
+    private static final Duration GRACE = Duration.ofSeconds(15);
     private static final OptionalInt FIVE = OptionalInt.of(5);
     private static final StubTraffic ALL_WELL =
             (application, version) -> new VersionSample(100, 0, new LatencyDistribution());
@@ -55,9 +58,7 @@ class RolloutsTest {
     void anOldVersionThatOnlyRestartsGoesOn() {
         a.sees("2.4.2").sees("2.4.2", "2.5.1");
         for (int restart = 0; restart < 3; restart++) {
-            assertThat(a.sees("!2.4.2", "2.5.1")
-                            .pass(Rollout.GRACE.minusSeconds(1))
-                            .roles())
+            assertThat(a.sees("!2.4.2", "2.5.1").pass(GRACE.minusSeconds(1)).roles())
                     .isEqualTo("2.5.1 waiting");
             assertThat(a.plan().split().expectsTakeover()).isTrue();
             assertThat(a.sees("2.4.2", "2.5.1").pass(Duration.ofSeconds(1)).roles())
@@ -68,7 +69,7 @@ class RolloutsTest {
     @ParameterizedTest
     @CsvSource({"2.4.1, 2.6.0", "2.6.0, 2.4.1"})
     void onlyTheOperatorReversesATakeover(String old, String next) throws Exception {
-        a.sees(old).sees(old, next).sees("!" + old, next).pass(Rollout.GRACE);
+        a.sees(old).sees(old, next).sees("!" + old, next).pass(GRACE);
         assertThat(a.roles()).isEqualTo(next + " serving");
 
         a.sees(old, next).sees(old, "!" + next).pass(Duration.ofHours(1));
@@ -350,7 +351,7 @@ class RolloutsTest {
         a.sees("!1.0.0", "2.0.0");
         b.sees("2.0.0");
 
-        for (int second = 0; second < 2 * Rollout.GRACE.toSeconds(); second++) {
+        for (int second = 0; second < 2 * GRACE.toSeconds(); second++) {
             a.pass(Duration.ofSeconds(1)).meet(b.pass(Duration.ofSeconds(1)));
         }
 
@@ -361,7 +362,8 @@ class RolloutsTest {
     void whatASilentLoadBalancerServedStopsCounting() {
         b.sees("2.0.0").meet(a.sees("1.0.0"));
 
-        assertThat(b.pass(PeerReports.LIFETIME).roles()).isEqualTo("2.0.0 serving");
+        assertThat(b.pass(REPORT_LIFETIME.minusSeconds(1)).roles()).doesNotContain("2.0.0 serving");
+        assertThat(b.pass(Duration.ofSeconds(1)).roles()).isEqualTo("2.0.0 serving");
     }
 
     @Test
@@ -383,6 +385,27 @@ class RolloutsTest {
 
         assertThat(a.roles()).as("with a dead host").isEqualTo("1.0.0 replaced, 2.0.0 serving");
         assertThat(b.roles()).isEqualTo(a.roles());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 15", "20, 25"})
+    void aTakeoverWaitsFifteenSecondsAndFiveAfterTheLastResponseAtAnotherLoadBalancer(int lastResponse, int takeover) {
+        a.sees("1.0.0").sees("1.0.0", "2.0.0");
+        b.sees("1.0.0").sees("1.0.0", "2.0.0");
+        b.pass(Duration.ofMinutes(1)).meet(a);
+
+        // From second 1 on, the old version is down for a.
+        int second = 0;
+        while (second < 60 && a.roles().equals("1.0.0 serving, 2.0.0 waiting")) {
+            second++;
+            b.tick(new Observed(false, Math.min(second, lastResponse)));
+            a.meet(b);
+            a.tick(new Observed(true, 0));
+            a.meet(b);
+        }
+
+        assertThat(second).isEqualTo(takeover);
+        assertThat(a.roles()).isEqualTo("1.0.0 replaced, 2.0.0 serving");
     }
 
     private record Observed(boolean stopped, long responses) implements StubTraffic {
@@ -540,7 +563,7 @@ class RolloutsTest {
         startCanary(a);
         a.decide(RolloutAction.HOLD, "1.0.2");
 
-        a.sees("1.0.2").pass(Rollout.FORGET.minusSeconds(1));
+        a.sees("1.0.2").pass(FORGET.minusSeconds(1));
 
         assertThat(a.sees("1.0.1", "1.0.2").roles()).isEqualTo("1.0.1 serving, 1.0.2 canary 5");
     }
@@ -608,12 +631,28 @@ class RolloutsTest {
     }
 
     @Test
+    void aSlowCanaryHasTwentySecondsToWarmUp() {
+        StubTraffic slowCanary = (application, version) -> {
+            LatencyDistribution answers = new LatencyDistribution();
+            answers.add(LatencyDistribution.BUCKETS / (version.text().equals("1.0.2") ? 2 : 4), 100);
+            return new VersionSample(100, 0, answers);
+        };
+        startCanary(a);
+
+        run(a, 18, slowCanary);
+        assertThat(a.roles()).contains("1.0.2 canary");
+
+        run(a, 4, slowCanary);
+        assertThat(a.roles()).endsWith("rolled-back");
+    }
+
+    @Test
     void aCanaryThatWasGoneForAWhileBeginsWithTheFirstStep() {
         startCanary(a);
         run(a, 120, ALL_WELL);
         assertThat(a.roles()).endsWith("canary 25");
 
-        a.sees("1.0.1").pass(Rollout.FORGET);
+        a.sees("1.0.1").pass(FORGET);
 
         assertThat(a.sees("1.0.1", "1.0.2").roles()).endsWith("canary 5");
     }
@@ -656,7 +695,7 @@ class RolloutsTest {
         }
         assertThat(a.rollouts.toSave()).hasSize(Rollouts.MAX_EXPECTED);
 
-        assertThat(a.pass(Rollout.FORGET).rollouts.toSave()).isEmpty();
+        assertThat(a.pass(FORGET).rollouts.toSave()).isEmpty();
     }
 
     private static void run(SimulatedBalancer balancer, int seconds, StubTraffic traffic) {

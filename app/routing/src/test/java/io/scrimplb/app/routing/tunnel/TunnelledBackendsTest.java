@@ -127,6 +127,7 @@ final class TunnelledBackendsTest {
 
         assertThat(problemsLater()).singleElement().asString().startsWith("tunnel of pi tunnel-from-backend-down");
         assertThat(tunnels.problems(before.plusSeconds(4))).isEmpty();
+        assertThat(tunnels.problems(Instant.now().plusSeconds(6))).hasSize(1);
 
         tunnels.viewChanged(new ClusterView(SELF, List.of(SELF), Set.of()));
         assertThat(problemsLater()).isEmpty();

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Load balancers in simulated time. Messages take 20 ms. */
@@ -268,6 +269,22 @@ class BansTest {
         assertThat(List.of(a, b)).noneMatch(balancer -> balancer.refuses(CLIENT));
     }
 
+    @ParameterizedTest
+    @CsvSource({"167, false", "169, true"})
+    void anUnbanIsRememberedForAWeekAlthoughItsLoadBalancerNeverHadTheBan(int hours, boolean returns) {
+        Balancer b = start('b');
+        b.ban(CLIENT, Optional.empty());
+        b.host.kill();
+        Balancer a = start('a');
+        a.unban(CLIENT);
+
+        pass(Duration.ofHours(hours));
+        start('b');
+        pass(PROMISED);
+
+        assertThat(a.refuses(CLIENT)).isEqualTo(returns);
+    }
+
     @Test
     void aDiskThatFailsIsNamedAlsoWhenTheBanIsRepeated() throws Exception {
         Files.writeString(fleet.hosts.get(1).disk(), "no directory");
@@ -439,10 +456,24 @@ class BansTest {
         a.fail("203.0.113.8", 3);
         assertThat(a.bans.count(true)).isEqualTo(2);
 
-        pass(Duration.ofMinutes(16));
+        pass(Duration.ofMinutes(14));
+        assertThat(a.refuses("203.0.113.8")).isTrue();
+        pass(Duration.ofMinutes(2));
 
         assertThat(a.refuses(CLIENT)).isTrue();
         assertThat(a.refuses("203.0.113.8")).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"190, true", "200, false"})
+    void ofThreeFailedLoginsInTenMinutesOneIsForgottenEvery200Seconds(int seconds, boolean banned) {
+        Balancer a = start('a');
+        a.fail(CLIENT, 2);
+
+        pass(Duration.ofSeconds(seconds));
+        a.fail(CLIENT, 1);
+
+        assertThat(a.refuses(CLIENT)).isEqualTo(banned);
     }
 
     @ParameterizedTest

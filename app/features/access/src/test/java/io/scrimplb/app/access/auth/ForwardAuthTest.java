@@ -32,6 +32,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +53,7 @@ final class ForwardAuthTest {
 
     private static final String SESSION = "Cookie: theme=dark; authelia_session=good";
     private static final String PROTECTED = "'filters': [{'unless': [{'paths': '/api'}], 'auth': {'login': 'sso'}}]";
+    private static final String PLAIN_REQUEST = "GET / HTTP/1.1|Host: a|Connection: close||";
     private static final String APP = "app.example.com";
 
     @TempDir
@@ -239,45 +241,64 @@ final class ForwardAuthTest {
 
     @Test
     void oneClientCannotTakeAllPlacesForQuestions() throws Exception {
+        CompletableFuture<Boolean> mayAnswer = holdAnswers();
+        try (ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
+                ForwardLogin forFour = serveLogin(proxy, NEVER, 4)) {
+            int port = proxy.boundListeners().values().iterator().next().getPort();
+            try (Socket first = AuthSite.open(port, PLAIN_REQUEST)) {
+                await().until(() -> !asked.isEmpty());
+                assertUnavailable(AuthSite.send(port, PLAIN_REQUEST));
+                mayAnswer.complete(true);
+                assertThat(first.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 302");
+            }
+            assertThat(AuthSite.send(port, PLAIN_REQUEST).status())
+                    .as("the place is free again")
+                    .isEqualTo(302);
+            assertThat(asked).hasSize(2);
+        } finally {
+            mayAnswer.complete(true);
+        }
+    }
+
+    @Test
+    void aLoginThatStaysSilentGives503AtItsTimeout() throws Exception {
+        CompletableFuture<Boolean> mayAnswer = holdAnswers();
+        try (ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
+                ForwardLogin impatient = serveLogin(proxy, Duration.ofMillis(1), 4)) {
+            int port = proxy.boundListeners().values().iterator().next().getPort();
+
+            assertUnavailable(AuthSite.send(port, PLAIN_REQUEST));
+            assertThat(impatient.problems()).singleElement().asString().contains("upstream-timeout");
+        } finally {
+            mayAnswer.complete(true);
+        }
+    }
+
+    /** Makes the login wait with its answers until the result is completed. */
+    private CompletableFuture<Boolean> holdAnswers() {
         CompletableFuture<Boolean> mayAnswer = new CompletableFuture<>();
         answers = exchange -> {
             mayAnswer.join();
             likeAuthelia(exchange);
         };
-        try (ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults())) {
-            var service =
-                    new LoginConfig.Forward(URI.create(login.url() + "/verify"), Optional.empty(), Optional.empty());
-            var config = new LoginConfig("sso", service, List.of(), List.of(), List.of("*"));
-            var rule = new AuthSpec(Map.of(), "sso", List.of(), List.of(), Optional.empty());
-            try (var forFour = new ForwardLogin(
-                    config,
-                    service,
-                    new AuthContext(
-                            Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}, NEVER),
-                    4)) {
-                var unused = proxy.apply(AuthSite.spec(
-                        List.of(new HttpListenerSpec(
-                                "web", new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
-                        List.of(new RouteSpec("web", "*", "/", "app")),
-                        List.of(
-                                UpstreamSpec.local("app", new LoginFilter(rule, config, forFour)),
-                                forFour.upstreams(List.of()).get(0))));
-                int port = proxy.boundListeners().values().iterator().next().getPort();
-                String request = "GET / HTTP/1.1|Host: a|Connection: close||";
-                try (Socket first = AuthSite.open(port, request)) {
-                    await().until(() -> !asked.isEmpty());
-                    assertUnavailable(AuthSite.send(port, request));
-                    mayAnswer.complete(true);
-                    assertThat(first.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 302");
-                }
-                assertThat(AuthSite.send(port, request).status())
-                        .as("the place is free again")
-                        .isEqualTo(302);
-                assertThat(asked).hasSize(2);
-            }
-        } finally {
-            mayAnswer.complete(true);
-        }
+        return mayAnswer;
+    }
+
+    /** Makes the proxy ask the login about every request, with limits that cannot be configured. */
+    private ForwardLogin serveLogin(ProxyEngine proxy, Duration timeout, int places) {
+        var service = new LoginConfig.Forward(URI.create(login.url() + "/verify"), Optional.empty(), Optional.empty());
+        var config = new LoginConfig("sso", service, List.of(), List.of(), List.of("*"));
+        var rule = new AuthSpec(Map.of(), "sso", List.of(), List.of(), Optional.empty());
+        var context = new AuthContext(
+                Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}, timeout);
+        var forward = new ForwardLogin(config, service, context, places);
+        var unused = proxy.apply(AuthSite.spec(
+                List.of(new HttpListenerSpec("web", new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
+                List.of(new RouteSpec("web", "*", "/", "app")),
+                List.of(
+                        UpstreamSpec.local("app", new LoginFilter(rule, config, forward)),
+                        forward.upstreams(List.of()).get(0))));
+        return forward;
     }
 
     @Test

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who gets the processor for hashing. In simulated time; a hash takes as many milliseconds as its text says. */
@@ -178,5 +179,26 @@ final class PasswordChecksTest {
         worker.advance(Duration.ofSeconds(15));
         assertThat(all).containsOnly(List.of(Verdict.RIGHT), List.of(Verdict.BUSY));
         assertThat(failed).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, RIGHT", "10001, BUSY"})
+    void aGuessWaitsTenSecondsForItsHash(int millis, Verdict expected) {
+        List<Verdict> verdict = guess(1, "right");
+
+        busyNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+        worker.runDue();
+
+        assertThat(verdict).containsExactly(expected);
+    }
+
+    @Test
+    void anIdleWorkerHashesAtFullSpeedForAboutASecond() {
+        worker.advance(Duration.ofHours(1));
+
+        IntStream.range(0, 30).forEach(client -> guess(client, "right"));
+        worker.runDue();
+
+        assertThat(hashed).as("hashes of 100 ms").hasSizeBetween(10, 16);
     }
 }

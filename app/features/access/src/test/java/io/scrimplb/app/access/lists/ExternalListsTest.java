@@ -43,6 +43,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ExternalListsTest {
+    private static final Duration FILE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration SAVED_COPY_DELAY = Duration.ofSeconds(5);
     private static final long HEAP_BYTES = 1000;
 
     @TempDir
@@ -201,6 +203,22 @@ class ExternalListsTest {
     }
 
     @Test
+    void aHostNameIsLookedUpEveryTenSeconds() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new AllowSpec(List.of("home.test")));
+        joinUpdates();
+        dns.put("home.test", "10.0.0.2");
+
+        timer.advance(Duration.ofSeconds(9));
+        joinUpdates();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+
+        timer.advance(Duration.ofSeconds(2));
+        joinUpdates();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+    }
+
+    @Test
     void theSavedCopyIsTheListThatWasLoaded() throws Exception {
         var filter = new AllowSpec(List.of(write("10.0.0.0/24\nfd00::1\n::1\n")));
         onChange = () -> directory.resolve("list").toFile().delete();
@@ -220,8 +238,10 @@ class ExternalListsTest {
         bindWithoutWaiting(new AllowSpec(List.of("slow.test")));
         timer.advance(Duration.ofSeconds(9));
         bound = previous;
-
         assertThat(admitted("10.0.0.1")).isNotEmpty();
+
+        timer.advance(Duration.ofSeconds(1));
+        assertThat(admitted("10.0.0.1")).isEmpty();
     }
 
     @Test
@@ -313,7 +333,7 @@ class ExternalListsTest {
             await().atMost(Patience.PATIENCE).until(() -> !admitted("10.0.0.3").isEmpty());
 
             bindWithoutWaiting(blocked);
-            timer.advance(ExternalLists.SAVED_COPY_DELAY);
+            timer.advance(SAVED_COPY_DELAY);
             await().atMost(Patience.PATIENCE).until(() -> !waits("10.0.0.1"));
             assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
         } finally {
@@ -404,7 +424,7 @@ class ExternalListsTest {
     private void poll(int times) throws InterruptedException {
         for (int i = 0; i < times; i++) {
             joinUpdates();
-            timer.advance(ExternalLists.FILE_INTERVAL);
+            timer.advance(FILE_INTERVAL);
         }
         joinUpdates();
     }

@@ -9,6 +9,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.P256;
 import java.net.InetSocketAddress;
 import java.security.PublicKey;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,8 +22,10 @@ import org.junit.jupiter.api.Test;
 
 /** Which load balancer orders, and whom it waits for. */
 class AcmeMembersTest {
+    private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(30);
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-    private static final Instant LATER = NOW.plus(AcmeMembers.HELLO_TIMEOUT);
+    private static final Instant LATER = NOW.plus(HELLO_TIMEOUT);
 
     private final Map<AcmeMembers, List<Member>> lastViews = new HashMap<>();
 
@@ -74,7 +77,7 @@ class AcmeMembersTest {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("old", "self"), "self", NOW);
 
-        assertThat(members.leader(NOW)).isEmpty();
+        assertThat(members.leader(LATER.minusSeconds(1))).isEmpty();
         assertThat(members.awaited(NOW)).containsExactly("old");
         assertThat(members.leader(LATER)).contains("self");
         assertThat(members.awaited(LATER)).isEmpty();
@@ -99,7 +102,7 @@ class AcmeMembersTest {
 
         assertThat(members.awaited(LATER)).containsExactly("slow");
 
-        Instant end = NOW.plus(AcmeMembers.SYNC_TIMEOUT);
+        Instant end = NOW.plus(SYNC_TIMEOUT);
         assertThat(members.awaited(end)).isEmpty();
     }
 

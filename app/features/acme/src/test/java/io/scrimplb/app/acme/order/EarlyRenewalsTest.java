@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What operators can do to get a certificate earlier, with a clock set by the test. */
 class EarlyRenewalsTest {
+    private static final Duration LEAST_AGE = Duration.ofDays(2);
     private static final String HOST = "shop.example.com";
 
     @TempDir
@@ -88,7 +89,7 @@ class EarlyRenewalsTest {
         state.add(certificate);
         state.ledger().succeeded(HOST, lifetime, now);
 
-        now = now.plus(EarlyRenewals.LEAST_AGE).minusSeconds(1);
+        now = now.plus(LEAST_AGE).minusSeconds(1);
         RenewalReply early = renewals.request(HOST);
         assertThat(early.outcome()).isEqualTo(Outcome.REFUSED);
         assertThat(early.message()).contains("after 2026-01-03T00:00:01Z");

@@ -48,6 +48,13 @@ class OrderFailureTest {
     }
 
     @Test
+    void aRateLimitWithoutATimeLastsAnHour() throws Exception {
+        var limit = new AcmeRateLimitedException(problem("rateLimited"), null, List.of());
+
+        assertThat(OrderFailure.of(limit, Instant.EPOCH).notBefore()).contains(Instant.EPOCH.plusSeconds(3_600));
+    }
+
+    @Test
     void rateLimitsAndUnknownAccountsAreNotRetriedAtOnce() throws Exception {
         assertThat(OrderFailure.worthANewOrder(new AcmeRateLimitedException(problem("rateLimited"), null, List.of())))
                 .isFalse();

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class OrderLedgerTest {
+    private static final Duration ORDERS_COUNTED = Duration.ofHours(3);
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final String HOST = "shop.example.com";
 
@@ -61,7 +62,7 @@ class OrderLedgerTest {
     @Test
     void anOperatorWhoAsksAllTheTimeDoesNotUseUpTheOrdersOfTheAccount() {
         OrderLedger ledger = new OrderLedger();
-        for (; now.isBefore(START.plus(OrderLedger.ORDERS_COUNTED)); now = now.plusSeconds(5)) {
+        for (; now.isBefore(START.plus(ORDERS_COUNTED)); now = now.plusSeconds(5)) {
             ledger.requested(HOST, now);
             if (!ledger.nextAttempt(HOST, now).isAfter(now)) {
                 ledger.ordered(HOST, "https://authority.example/order", now);
@@ -154,6 +155,9 @@ class OrderLedgerTest {
             now = next;
         }
         assertThat(ledger.host(HOST).failures()).isEmpty();
+
+        ledger.failed(HOST, OrderFailure.local("no address in DNS"), now, 0);
+        assertThat(ledger.nextAttempt(HOST, now)).isEqualTo(now.plus(Duration.ofMinutes(10)));
     }
 
     @Test
@@ -193,9 +197,9 @@ class OrderLedgerTest {
             ledger.ordered("h" + i + ".example.com", "https://authority.example/" + i, now);
         }
 
-        assertThat(ledger.nextAttempt(HOST, now)).isEqualTo(START.plus(OrderLedger.ORDERS_COUNTED));
+        assertThat(ledger.nextAttempt(HOST, now)).isEqualTo(START.plus(ORDERS_COUNTED));
         assertThat(ledger.nextAttempt("h1.example.com", now)).isEqualTo(now);
-        now = now.plus(OrderLedger.ORDERS_COUNTED).plusSeconds(1);
+        now = now.plus(ORDERS_COUNTED).plusSeconds(1);
         assertThat(ledger.nextAttempt(HOST, now)).isEqualTo(now);
     }
 
@@ -325,6 +329,7 @@ class OrderLedgerTest {
         OrderLedger ledger = new OrderLedger();
         ledger.failed(HOST, OrderFailure.authority("no"), now, 0);
 
+        ledger.prune(Set.of(), now.plus(Duration.ofDays(29)));
         ledger.prune(Set.of(HOST), now.plus(Duration.ofDays(31)));
         assertThat(ledger.contents().hosts()).containsKey(HOST);
         ledger.prune(Set.of(), now.plus(Duration.ofDays(31)));

@@ -124,4 +124,16 @@ class RenewalScheduleTest {
         assertThat(CertificateRegistry.dateProblem("example.com", leaf, end.minus(Duration.ofDays(1))))
                 .isPresent();
     }
+
+    @Test
+    void aLongLivedCertificateIsAProblemInItsLastTwoWeeks() {
+        Instant end = START.plus(Duration.ofDays(365));
+        var leaf = new SampleAuthority().issue("example.com", START, end).leaf();
+        Instant warning = end.minus(Duration.ofDays(14));
+
+        assertThat(CertificateRegistry.dateProblem("example.com", leaf, warning.minusSeconds(1)))
+                .isEmpty();
+        assertThat(CertificateRegistry.dateProblem("example.com", leaf, warning))
+                .isPresent();
+    }
 }

@@ -13,6 +13,8 @@ import java.security.KeyPair;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -55,6 +57,14 @@ final class SimulatedAuthority implements AutoCloseable {
     /** Whether a proxy in front of the CA answers every request with 503. */
     volatile boolean down;
 
+    /** Whether the CA offers renewal information (RFC 9773). Must be set before the first request. */
+    volatile boolean suggestsRenewals;
+
+    /** The time after which the CA wants to be asked for renewal information again. */
+    volatile Optional<Duration> askAgainAfter = Optional.empty();
+
+    final List<Instant> renewalQuestions = new CopyOnWriteArrayList<>();
+
     /** The times at which the CA was asked to validate a challenge. */
     final List<Instant> validations = new CopyOnWriteArrayList<>();
 
@@ -96,7 +106,12 @@ final class SimulatedAuthority implements AutoCloseable {
         }
         switch (path[1]) {
             case "directory" ->
-                json(exchange, "{'newNonce':'%1$s/nonce','newAccount':'%1$s/account','newOrder':'%1$s/new'}", base);
+                json(
+                        exchange,
+                        "{'newNonce':'%1$s/nonce','newAccount':'%1$s/account','newOrder':'%1$s/new'%2$s}",
+                        base,
+                        suggestsRenewals ? ",'renewalInfo':'" + base + "/renewal'" : "");
+            case "renewal" -> suggestRenewal(exchange);
             case "nonce" -> exchange.sendResponseHeaders(200, -1);
             case "account" -> {
                 exchange.getResponseHeaders().set("Location", base + "/account");
@@ -106,6 +121,18 @@ final class SimulatedAuthority implements AutoCloseable {
             default -> answerAboutOrder(exchange, path[1], Integer.parseInt(path[2]), request);
         }
         exchange.close();
+    }
+
+    private void suggestRenewal(HttpExchange exchange) throws IOException {
+        Instant now = clock.instant();
+        renewalQuestions.add(now);
+        askAgainAfter.ifPresent(time -> exchange.getResponseHeaders()
+                .set(
+                        "Retry-After",
+                        DateTimeFormatter.RFC_1123_DATE_TIME.format(
+                                now.plus(time).atZone(ZoneOffset.UTC))));
+        Instant start = now.plus(Duration.ofDays(30));
+        json(exchange, "{'suggestedWindow':{'start':'%s','end':'%s'}}", start, start.plus(Duration.ofDays(1)));
     }
 
     private void place(HttpExchange exchange, String host) throws IOException {

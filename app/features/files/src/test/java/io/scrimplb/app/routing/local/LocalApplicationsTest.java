@@ -368,7 +368,9 @@ final class LocalApplicationsTest {
         balancers.follow(Set.of(other));
         assertThat(admitted.get()).containsExactly(first, other);
         balancers.follow(Set.of());
-        now.set(Instant.EPOCH.plusSeconds(3600));
+        now.set(Instant.EPOCH.plusSeconds(600));
+        assertThat(admitted.get()).containsExactly(first, other);
+        now.set(Instant.EPOCH.plusSeconds(601));
         assertThat(admitted.get()).containsExactly(other);
         balancers.follow(Set.of(InetAddress.getByName("127.0.0.5")));
         assertThat(admitted.get()).containsExactly(other, own);

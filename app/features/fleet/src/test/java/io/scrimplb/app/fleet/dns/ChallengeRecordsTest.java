@@ -25,6 +25,8 @@ import org.xbill.DNS.Type;
 
 /** The records of ACME challenges at our own name server. */
 class ChallengeRecordsTest {
+    private static final Duration LIFETIME = Duration.ofMinutes(10);
+
     private final Zone zone = new Zone(
             new DnsConfig.Server(
                     new InetSocketAddress(0),
@@ -99,7 +101,7 @@ class ChallengeRecordsTest {
         AtomicLong now = new AtomicLong();
         ChallengeRecords records = new ChallengeRecords(now::get);
         records.add(new TxtRecord("lb.test", "a.lb.test", "one"));
-        now.set(ChallengeRecords.LIFETIME.toNanos() - 1);
+        now.set(LIFETIME.toNanos() - 1);
         assertThat(records.current()).containsOnlyKeys("one");
         now.incrementAndGet();
         assertThat(records.current()).isEmpty();

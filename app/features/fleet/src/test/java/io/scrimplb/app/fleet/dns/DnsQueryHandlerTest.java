@@ -241,6 +241,9 @@ class DnsQueryHandlerTest {
         assertThat(balance).isNegative();
         assertThat(limited.udp(query, client("203.0.114.1"), 2)).hasSizeGreaterThan(query.length);
         assertThat(limited.tcp(query, CLIENT.getAddress())).hasSizeGreaterThan(query.length);
+        assertThat(limited.udp(query, CLIENT, 999_999_999))
+                .as("truncated, until the second is over")
+                .hasSize(query.length);
         assertThat(limited.udp(query, CLIENT, 1_000_000_000)).hasSizeGreaterThan(query.length);
     }
 

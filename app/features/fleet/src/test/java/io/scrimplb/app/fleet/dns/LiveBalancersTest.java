@@ -19,12 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LiveBalancersTest {
+    private static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long TICK = 250_000_000;
     private static final Member A = member("a", 1);
     private static final Member B = member("b", 2);
@@ -156,10 +158,10 @@ class LiveBalancersTest {
     @Test
     void oneThatHandsOutNothingItselfStopsWaitingForANameServerThatIsLongGone() {
         live.receive(B, unready().withStopWait(11_000), now);
-        live.receive(A, unready(), now + LiveBalancers.REPLACEMENT_NANOS);
+        live.receive(A, unready(), now + REPLACEMENT_NANOS);
         assertThat(live.stopWaitMillis()).isEqualTo(11_000);
 
-        live.receive(A, unready(), now + LiveBalancers.REPLACEMENT_NANOS + 1);
+        live.receive(A, unready(), now + REPLACEMENT_NANOS + 1);
         assertThat(live.stopWaitMillis()).isZero();
     }
 

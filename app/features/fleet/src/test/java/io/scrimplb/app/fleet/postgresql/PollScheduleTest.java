@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 
 /** The promised times, with the default settings and a clock of the test. */
 class PollScheduleTest {
+    private static final long RETRY_MILLIS = 2_000;
+
     private final PollSchedule schedule = new PollSchedule(60_000, 15_000, 5_000, 0);
     private final List<Long> reads = new ArrayList<>();
     private long now;
@@ -81,6 +83,6 @@ class PollScheduleTest {
         pushWorks();
         schedule.readFailed(0);
         runUntil(10_000, true);
-        assertThat(reads).containsExactly(PollSchedule.RETRY_MILLIS);
+        assertThat(reads).containsExactly(RETRY_MILLIS);
     }
 }

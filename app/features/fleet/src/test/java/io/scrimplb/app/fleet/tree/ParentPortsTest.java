@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which ports parents get, and who counts as a parent. */
 class ParentPortsTest {
-
+    private static final Duration ADDRESS_KEPT = Duration.ofMinutes(10);
+    private static final Duration PORT_KEPT = Duration.ofMinutes(10);
+    private static final Duration LINGER = Duration.ofSeconds(10);
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
     private final TestCluster cluster = new TestCluster().backend("host");
@@ -60,7 +63,9 @@ class ParentPortsTest {
         cluster.backend("other", TestCluster.http("a", "a.test")).die("other");
 
         assertThat(open(serve(ports, "b"))).containsExactly(20_000);
-        cluster.pass(ParentPorts.LINGER);
+        cluster.pass(LINGER.minusSeconds(1));
+        assertThat(open(serve(ports, "b"))).containsExactly(20_000);
+        cluster.pass(Duration.ofSeconds(1));
         assertThat(open(serve(ports, "b"))).isEmpty();
         assertThat(BranchAnnouncement.of(
                                 cluster.member("lb"), cluster.registry.plan().served(), ports.ports(), Map.of())
@@ -68,7 +73,9 @@ class ParentPortsTest {
                 .singleElement()
                 .asString()
                 .contains("no free port");
-        cluster.pass(ParentPorts.KEEP);
+        cluster.pass(PORT_KEPT.minus(LINGER).minusSeconds(1));
+        assertThat(open(serve(ports, "b"))).isEmpty();
+        cluster.pass(LINGER.plusSeconds(1));
         serve(ports, "b");
         assertThat(ports.ports()).containsOnlyKeys(new ParentPorts.Key("b", ""));
     }
@@ -165,9 +172,13 @@ class ParentPortsTest {
         addresses.update(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
         cluster.leave("second");
         addresses.update(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
+        addresses.update(
+                cluster.currentView(),
+                parent -> Optional.empty(),
+                Instant.EPOCH.plus(ADDRESS_KEPT).minusSeconds(1));
         assertThat(addresses.addresses()).containsOnly(address("lb"), address("second"));
 
-        Instant later = Instant.EPOCH.plus(ParentAddresses.KEEP).plusSeconds(1);
+        Instant later = Instant.EPOCH.plus(ADDRESS_KEPT).plusSeconds(1);
         addresses.update(cluster.currentView(), parent -> Optional.empty(), later);
         addresses.update(
                 new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()),

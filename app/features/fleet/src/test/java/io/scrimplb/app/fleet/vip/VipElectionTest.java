@@ -54,6 +54,7 @@ class VipElectionTest {
         long bytes;
         boolean backingOff;
         long failedNanos;
+        int repeats;
 
         Balancer(String id, int priority) {
             member = new Member(id, id, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(id.substring(0, 1), 1));
@@ -74,6 +75,7 @@ class VipElectionTest {
             backingOff &= !retry;
             VipElection.Step step = election.tick(member.id(), fit && !backingOff, false, now);
             if (step == VipElection.Step.REPEAT) {
+                repeats++;
                 step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
             }
             if (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE || (retry && holds())) {
@@ -157,8 +159,18 @@ class VipElectionTest {
         assertThat(after(60)).containsExactly("a");
 
         holder.election.setLostApplications(2);
-        assertThat(after(0.5)).containsExactly("a");
-        assertThat(after(60)).containsExactly("b");
+        assertThat(after(4)).containsExactly("a");
+        assertThat(after(5)).containsExactly("b");
+    }
+
+    @Test
+    void aNewHolderRepeatsItsAnnouncementEveryTwoSecondsForHalfAMinute() {
+        Balancer holder = new Balancer("a", 200);
+        new Balancer("b", 100);
+
+        assertThat(after(600)).containsExactly("a");
+
+        assertThat(holder.repeats).isBetween(14, 15);
     }
 
     @Test

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoryApplicationsTest {
+    private static final Duration GRACE = Duration.ofMillis(800);
     private static final Application ADMIN = TestFlags.toConfig(ApplicationFlag.parse("admin=3000,a.test/admin"));
     private static final Problem BROKEN =
             SettingProblem.VALUE_INVALID.at(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
@@ -40,6 +41,7 @@ final class DirectoryApplicationsTest {
     void aFileThatIsRewrittenRemovesNothing() {
         read(List.of(), ADMIN);
         read(List.of());
+        worker.advance(GRACE.minusMillis(1));
         read(List.of(), ADMIN);
         worker.advance(Duration.ofMinutes(1));
 
@@ -50,7 +52,7 @@ final class DirectoryApplicationsTest {
     void aDeletedFileRemovesItsApplicationAlsoBesideAnOldError() {
         read(List.of(BROKEN), ADMIN);
         read(List.of(BROKEN));
-        worker.advance(DirectoryApplications.GRACE);
+        worker.advance(GRACE);
 
         assertThat(handed.get(handed.size() - 1)).isEmpty();
     }
@@ -64,7 +66,7 @@ final class DirectoryApplicationsTest {
 
         read(List.of(), ADMIN);
         read(missing);
-        worker.advance(DirectoryApplications.GRACE);
+        worker.advance(GRACE);
 
         assertThat(handed.get(handed.size() - 1)).isEmpty();
     }

@@ -21,6 +21,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ContainerTableTest {
+    private static final Duration REPLACEMENT = Duration.ofSeconds(30);
+    private static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
+    private static final Duration SILENT = Duration.ofSeconds(5);
     private static final String ADMIN = "scrimp.paths=/admin";
     private static final String DOMAIN = "scrimp.domains=a.test";
     private static final String ALLOW = "scrimp.filters.0.allow=10.0.0.0/8";
@@ -71,7 +74,7 @@ final class ContainerTableTest {
 
         table.remove("admin", now);
 
-        assertThat(after(ContainerTable.REPLACEMENT.minusSeconds(1))).containsExactly("admin?");
+        assertThat(after(REPLACEMENT.minusSeconds(1))).containsExactly("admin?");
         assertThat(applications().get(0).paths()).containsExactly("/admin");
         assertThat(TestSettings.text(applications().get(0).options().settings()))
                 .contains("10.0.0.0/8", "\"queue-timeout\":\"30s\"");
@@ -84,7 +87,7 @@ final class ContainerTableTest {
         table.remove("admin", now);
 
         assertThat(after(Duration.ofHours(-1))).containsExactly("admin?");
-        assertThat(after(ContainerTable.REPLACEMENT)).isEmpty();
+        assertThat(after(REPLACEMENT)).isEmpty();
     }
 
     @Test
@@ -93,7 +96,7 @@ final class ContainerTableTest {
         table.signalled("admin", 15, now);
         assertThat(after(Duration.ofHours(-1))).containsExactly("admin?");
 
-        after(ContainerTable.SIGNAL_IGNORED);
+        after(SIGNAL_IGNORED);
 
         assertThat(table.unreached()).hasSize(1);
     }
@@ -104,7 +107,7 @@ final class ContainerTableTest {
         table.interrupted("admin");
         after(Duration.ofHours(-1));
 
-        after(ContainerTable.REPLACEMENT);
+        after(REPLACEMENT);
 
         assertThat(table.hasDeadlines(now)).isFalse();
     }
@@ -118,7 +121,7 @@ final class ContainerTableTest {
         after(ContainerTable.TICK);
         assertThat(table.hasDeadlines(now)).isTrue();
 
-        after(ContainerTable.REPLACEMENT);
+        after(REPLACEMENT);
         assertThat(table.hasDeadlines(now)).isFalse();
     }
 
@@ -183,7 +186,8 @@ final class ContainerTableTest {
     void aContainerThatIgnoresItsSignalServesAgain() {
         run("web", DOMAIN);
         table.signalled("web", 15, now);
-        assertThat(after(ContainerTable.SIGNAL_IGNORED.minusSeconds(5))).containsExactly("web?");
+        assertThat(after(SIGNAL_IGNORED.minusSeconds(5))).containsExactly("web?");
+        assertThat(table.unreached()).isEmpty();
 
         after(Duration.ofSeconds(5));
         reach();
@@ -198,8 +202,9 @@ final class ContainerTableTest {
                 new ContainerNetworks.NetworkPath(new InetSocketAddress("172.17.0.2", 80), false, null, false);
         table.unreached().forEach(port -> table.searched(port, List.of(networkPath), Optional.empty()));
 
-        assertThat(table.result(now, true).problems()).isEmpty();
-        assertThat(table.result(now.plus(ContainerTable.SILENT), true).problems())
+        assertThat(table.result(now.plus(SILENT).minusMillis(1), true).problems())
+                .isEmpty();
+        assertThat(table.result(now.plus(SILENT), true).problems())
                 .singleElement()
                 .asString()
                 .contains("not listening on 172.17.0.2:80");
@@ -248,7 +253,7 @@ final class ContainerTableTest {
         table.put(Container.of(exited, Set.of()), Image.NONE, now);
         assertThat(problems()).as("during a restart").isEmpty();
 
-        after(ContainerTable.SILENT);
+        after(SILENT);
         assertThat(table.result(now, connected).problems())
                 .containsExactly(
                         HostingProblem.CONTAINER_STOPPED.of(arg("container", "shop"), arg("application", "shop")));
@@ -261,7 +266,7 @@ final class ContainerTableTest {
         paused.withObject("/State").put("Status", "paused");
         table.put(Container.of(paused, Set.of()), Image.NONE, now);
 
-        assertThat(after(ContainerTable.SILENT)).containsExactly("shop?");
+        assertThat(after(SILENT)).containsExactly("shop?");
         assertThat(table.result(now, connected).problems())
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.sentence()).contains("is paused", "docker unpause shop"));

@@ -32,6 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Both kinds of deploy, in simulated time. */
 class DeploysTest {
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+    private static final Duration LEASE = Duration.ofSeconds(10);
+    private static final Duration RECOVERY = Duration.ofSeconds(10);
+    private static final Duration START_LIMIT = Duration.ofSeconds(50);
     private static final Application BLOG = SimulatedHost.application("blog", 3000, Optional.empty());
     private static final Duration MOMENT = Duration.ofSeconds(2);
     private static final Duration STEP = Duration.ofMillis(50);
@@ -86,7 +90,7 @@ class DeploysTest {
         host.inContainers = true;
         host.define(BLOG.at(3000, NamedEndpoint.of("blog-1", null).withUnhealthy(true)));
         id = host.result(host.deploys.restartContainers("blog", restart())).id();
-        follow(Sleeper.START_LIMIT.minus(MOMENT));
+        follow(START_LIMIT.minus(MOMENT));
         assertThat(host.modes).containsEntry("blog", HoldMode.PAUSE);
 
         assertThat(follow(MOMENT.multipliedBy(2)).state()).isEqualTo(State.WORKING);
@@ -146,7 +150,8 @@ class DeploysTest {
         host.first.requests.put("3000", 1);
         begin(restart());
 
-        DeployStatus status = follow(DeployRequest.DRAIN_TIMEOUT.plus(MOMENT));
+        assertThat(follow(Duration.ofSeconds(29)).state()).isEqualTo(State.WORKING);
+        DeployStatus status = follow(MOMENT);
 
         assertThat(status.state()).isEqualTo(State.HOLDING);
         assertThat(status.warnings()).singleElement().asString().contains("1 request still in flight");
@@ -176,9 +181,9 @@ class DeploysTest {
         follow(MOMENT);
         host.healthy.clear();
 
-        host.pass(DeployProgress.LEASE.plus(MOMENT));
+        host.pass(LEASE.plus(MOMENT));
         assertThat(host.modes).as("the restart may be under way").containsEntry("blog", HoldMode.PAUSE);
-        host.pass(RestartDeploy.RECOVERY);
+        host.pass(RECOVERY);
 
         assertThat(host.modes).isEmpty();
         assertThat(signal(Signal.SUCCEEDED).state()).isEqualTo(State.FAILED);
@@ -297,7 +302,7 @@ class DeploysTest {
         follow(MOMENT);
         assertThat(host.serving()).containsExactly("3000");
 
-        assertFailed(follow(Deploy.ANSWER), "healthy locally, but fails when checked from lb2");
+        assertFailed(follow(ANSWER_LIMIT), "healthy locally, but fails when checked from lb2");
         assertThat(host.announced()).containsExactly(BLOG);
     }
 

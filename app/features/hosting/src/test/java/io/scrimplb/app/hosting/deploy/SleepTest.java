@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Applications fall asleep and wake up, in simulated time. */
 class SleepTest {
+    private static final Duration START_LIMIT = Duration.ofSeconds(50);
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final Duration MOMENT = Duration.ofSeconds(3);
     private static final Optional<SleepConfig> SLEEP = Optional.of(new SleepConfig(IDLE, Optional.of("blog.service")));
@@ -73,7 +74,7 @@ class SleepTest {
         host.define(BLOG.at(3000, NamedEndpoint.of("blog-1", null).withUnhealthy(true)));
         host.first.waiting = 1;
 
-        host.pass(Sleeper.START_LIMIT.minus(MOMENT));
+        host.pass(START_LIMIT.minus(MOMENT));
         assertThat(host.modes).containsEntry("blog", HoldMode.SLEEP);
         host.pass(MOMENT.multipliedBy(2));
 
@@ -172,6 +173,18 @@ class SleepTest {
     }
 
     @Test
+    void requestsAreHeldForFiveSecondsAtMostWhileALoadBalancerDoesNotConfirm() {
+        awaitHold();
+        host.second.silent = true;
+
+        host.pass(Duration.ofSeconds(4));
+        assertThat(host.modes).containsEntry("blog", HoldMode.PAUSE);
+
+        host.pass(Duration.ofSeconds(2));
+        assertAwake();
+    }
+
+    @Test
     void aRequestThatComesWhileItStopsStartsItAfterwards() {
         for (int i = 0; i < 10_000 && host.commands.isEmpty(); i++) {
             host.pass(Duration.ofMillis(50));
@@ -209,6 +222,19 @@ class SleepTest {
         host.pass(MOMENT);
 
         assertThat(host.commands).containsExactly("stop", "start");
+    }
+
+    @Test
+    void requestsWaitTenSecondsAtMostForAServiceThatSomebodyElseHasStarted() {
+        host = new SimulatedHost(Optional.empty());
+        host.healthy.clear();
+        host.define(BLOG);
+
+        host.pass(Duration.ofSeconds(9));
+        assertThat(host.modes).containsEntry("blog", HoldMode.SLEEP);
+
+        host.pass(MOMENT);
+        assertAwake();
     }
 
     @Test

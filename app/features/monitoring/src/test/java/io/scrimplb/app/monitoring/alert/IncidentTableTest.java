@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class IncidentTableTest {
+    private static final Duration QUOTA_PERIOD = Duration.ofHours(1);
     private static final Member SELF =
             new Member("a", "lb1", Role.LOAD_BALANCER, new InetSocketAddress("127.0.0.1", 9999));
     private static final Duration AFTER = Duration.ofMinutes(1);
@@ -56,7 +57,7 @@ class IncidentTableTest {
 
         sent.clear();
         last(70, List.of(TestProblems.of("dns", "fails").withMachine("lb1")));
-        last((int) IncidentTable.QUOTA_PERIOD.toSeconds(), List.of());
+        last((int) QUOTA_PERIOD.toSeconds(), List.of());
         last(70, applications("blog", 1));
 
         assertThat(sent)

@@ -22,10 +22,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the scan with a virtual clock. */
 class DirectoryScanTest {
+    private static final Duration MISSING_GRACE = Duration.ofSeconds(5);
+    private static final Duration SETTLE = Duration.ofMillis(500);
     private static final String GOOD = "{\"name\": \"a\", \"application-port\": 1}";
     private static final String BETTER = "{\"name\": \"a\", \"application-port\": 2}";
     private static final String BAD = "{\"name\": \"a\", \"appl";
@@ -92,6 +95,20 @@ class DirectoryScanTest {
         assertThat(ports(scan.scan())).containsExactly(2, 3);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1999, 2", "2000, 1"})
+    void rereadsAFileForTwoSecondsBecauseAnEditMayKeepItsSizeAndTime(int millis, int port) throws Exception {
+        FileTime time = FileTime.from(clock.instant().minusMillis(millis));
+        write(GOOD);
+        Files.setLastModifiedTime(file(), time);
+        scan.scan();
+
+        write(BETTER);
+        Files.setLastModifiedTime(file(), time);
+
+        assertThat(ports(scan.scan())).containsExactly(port);
+    }
+
     @Test
     void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
         write(BAD);
@@ -107,7 +124,7 @@ class DirectoryScanTest {
         assertThat(scan.scan().problems()).isEmpty();
         assertThat(scan.isUnsettled()).isTrue();
 
-        clock.advance(DirectoryScan.SETTLE);
+        clock.advance(SETTLE);
         assertThat(scan.scan().problems()).hasSize(1);
         assertThat(scan.isUnsettled()).isFalse();
     }
@@ -117,7 +134,7 @@ class DirectoryScanTest {
         scan.scan();
         write(BAD);
         scan.scan();
-        clock.advance(DirectoryScan.SETTLE.minusMillis(1));
+        clock.advance(SETTLE.minusMillis(1));
         write(GOOD);
 
         assertThat(scan.scan()).satisfies(reading -> {
@@ -131,10 +148,10 @@ class DirectoryScanTest {
         scan.scan();
         write("{\"na");
         scan.scan();
-        clock.advance(DirectoryScan.SETTLE.minusMillis(1));
+        clock.advance(SETTLE.minusMillis(1));
         write(BAD);
         scan.scan();
-        clock.advance(DirectoryScan.SETTLE.minusMillis(1));
+        clock.advance(SETTLE.minusMillis(1));
 
         assertThat(scan.scan().problems()).isEmpty();
     }
@@ -145,7 +162,7 @@ class DirectoryScanTest {
         scan.scan();
         write(BAD);
         scan.scan();
-        clock.advance(DirectoryScan.SETTLE);
+        clock.advance(SETTLE);
 
         ApplicationDirectory.Reading reading = scan.scan();
 
@@ -208,7 +225,7 @@ class DirectoryScanTest {
         Path aside = Files.move(apps, directory.resolve("aside"));
 
         assertThat(scan.scan()).isEqualTo(before);
-        clock.advance(DirectoryScan.MISSING_GRACE.minusMillis(1));
+        clock.advance(MISSING_GRACE.minusMillis(1));
         assertThat(scan.scan()).isEqualTo(before);
         Files.move(aside, apps);
         assertThat(scan.scan()).isEqualTo(before);
@@ -223,7 +240,7 @@ class DirectoryScanTest {
         scan.scan();
         Path aside = Files.move(apps, directory.resolve("aside"));
         scan.scan();
-        clock.advance(DirectoryScan.MISSING_GRACE);
+        clock.advance(MISSING_GRACE);
 
         ApplicationDirectory.Reading reading = scan.scan();
 
@@ -261,7 +278,7 @@ class DirectoryScanTest {
         Files.createDirectory(apps);
 
         assertThat(scan.scan()).isEqualTo(before);
-        clock.advance(DirectoryScan.MISSING_GRACE);
+        clock.advance(MISSING_GRACE);
         ApplicationDirectory.Reading reading = scan.scan();
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())

@@ -55,7 +55,9 @@ final class SavedStateTest {
             assertThat(files.problems()).map(Problem::code).containsExactly(PlatformProblem.STATE_NOT_SAVED);
 
             Files.delete(obstacle);
-            worker.advance(Duration.ofSeconds(2));
+            worker.advance(Duration.ofMillis(1_999));
+            assertThat(state.resolve("cluster/a")).doesNotExist();
+            worker.advance(Duration.ofMillis(1));
 
             assertThat(state.resolve("cluster/a")).hasContent("text");
             assertThat(files.problems()).isEmpty();
@@ -98,8 +100,9 @@ final class SavedStateTest {
         try (SavedStates files = new SavedStates(new StateDirectory(state), name -> worker)) {
             List<Problem> duringWrite = new ArrayList<>();
             var unused = files.file("a", "").save(() -> {
+                worker.advance(Duration.ofSeconds(9));
                 duringWrite.addAll(files.problems());
-                worker.advance(Duration.ofSeconds(10));
+                worker.advance(Duration.ofSeconds(1));
                 duringWrite.addAll(files.problems());
                 return "text";
             });

@@ -120,10 +120,10 @@ class ProviderTest {
                         "two audiences without azp",
                         claims -> claims.putArray("aud").add("scrimp").add("other")),
                 wrong("another azp", claims -> claims.put("azp", "other")),
-                wrong("expired", claims -> claims.put("exp", claims.path("iat").asLong() - 300)),
+                wrong("expired", claims -> claims.put("exp", claims.path("iat").asLong() - 121)),
                 wrong(
                         "not yet valid",
-                        claims -> claims.put("nbf", claims.path("iat").asLong() + 300)),
+                        claims -> claims.put("nbf", claims.path("iat").asLong() + 121)),
                 wrong("no expiry", claims -> claims.remove("exp")),
                 wrong("no subject", claims -> claims.remove("sub")),
                 wrong("a line break in the subject", claims -> claims.put("sub", "u-1\nanna@example.com")));
@@ -144,6 +144,24 @@ class ProviderTest {
                         .add("other")))
                 .isNotNull();
         assertThat(provider.problems()).isEmpty();
+    }
+
+    @Test
+    void theClockOfTheProviderMayBeTwoMinutesOff() {
+        assertThat(user(claims ->
+                        claims.put("exp", claims.path("iat").asLong() - 119).put("iat", 0)))
+                .isNotNull();
+        assertThat(user(claims -> claims.put("nbf", claims.path("iat").asLong() + 119)))
+                .isNotNull();
+    }
+
+    @Test
+    void aLoginMayWaitTwentySecondsForItsTurn() {
+        var waiting = begin(claims -> {}, done(provider.discovery()).join(), InetAddress.getLoopbackAddress());
+
+        clock.advance(Duration.ofSeconds(19));
+
+        assertThat(done(waiting).join()).isPresent();
     }
 
     @Test
@@ -196,6 +214,13 @@ class ProviderTest {
             assertFails(claims -> {}, "not signed");
         }
         assertThat(remote.requestsFor("/keys")).isEqualTo(2);
+
+        clock.advance(Duration.ofSeconds(9));
+        assertFails(claims -> {}, "not signed");
+        assertThat(remote.requestsFor("/keys")).isEqualTo(2);
+        clock.advance(Duration.ofSeconds(1));
+        assertFails(claims -> {}, "not signed");
+        assertThat(remote.requestsFor("/keys")).isEqualTo(3);
     }
 
     @Test
@@ -207,7 +232,12 @@ class ProviderTest {
         remote.key.setKeyId(id);
         remote.signer = claims -> remote.sign(claims, "ES256", withdrawn);
 
-        clock.advance(Duration.ofMinutes(10));
+        clock.advance(Duration.ofMinutes(10).minusSeconds(1));
+        assertThat(user(claims -> {}))
+                .as("the keys are not fetched for each login")
+                .isNotNull();
+
+        clock.advance(Duration.ofSeconds(1));
 
         assertFails(claims -> {}, "not signed");
     }
@@ -236,12 +266,22 @@ class ProviderTest {
     }
 
     @Test
+    void aLineBreakInAGroupDoesNotBecomeAnotherGroupOfTheSession() {
+        assertThat(user(claims ->
+                                claims.putArray("groups").add("guests\nadmins").add("staff"))
+                        .groups())
+                .containsExactly("staff");
+    }
+
+    @Test
     void aProviderThatIsAwayIsAProblemUntilItIsBack() {
         worker.runDue();
         assertThat(provider.problems()).isEmpty();
 
         remote.away = true;
-        pass(Duration.ofMinutes(1));
+        pass(Duration.ofSeconds(59));
+        assertThat(provider.problems()).isEmpty();
+        pass(Duration.ofSeconds(1));
         assertThat(provider.problems()).singleElement().asString().contains(remote.url(), "returned 502");
         assertThat(done(provider.discovery())).isCompletedExceptionally();
 
@@ -266,6 +306,13 @@ class ProviderTest {
 
         assertThat(all).allMatch(CompletableFuture::isDone);
         assertThat(remote.requestsFor(DISCOVERY)).isEqualTo(1);
+
+        clock.advance(Duration.ofMillis(1_999));
+        done(provider.discovery());
+        assertThat(remote.requestsFor(DISCOVERY)).isEqualTo(1);
+        clock.advance(Duration.ofMillis(1));
+        done(provider.discovery());
+        assertThat(remote.requestsFor(DISCOVERY)).isEqualTo(2);
     }
 
     @Test
