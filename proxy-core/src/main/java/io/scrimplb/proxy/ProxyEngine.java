@@ -547,6 +547,11 @@ public final class ProxyEngine implements ProxyServer {
         return loops.loops().stream().<Executor>map(Loop::executor).toList();
     }
 
+    /** For tests, which check the timeouts without waiting for the next sweep. */
+    List<Loop> loops() {
+        return loops.loops();
+    }
+
     /** Returns the revision of the current spec. */
     public long revision() {
         return context.snapshot().revision();

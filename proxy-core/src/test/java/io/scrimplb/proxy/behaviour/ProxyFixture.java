@@ -8,6 +8,7 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.Sweeps;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.h3.Http3Port;
 import io.scrimplb.proxy.listener.Listeners;
@@ -58,13 +59,17 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * and closes the proxy.
  *
  * <p>The proxy's clock stands still, so none of its timers expires, not even a fixed one. A test that needs a timer first sets the
- * scene, and then calls {@link #runClock}, {@link #advanceUntil} or {@link #passTime}.
+ * scene, and then calls {@link #assertExpiresAfter} or {@link #step}. If the length of the timer is not its subject,
+ * {@link #runClock}, {@link #advanceUntil} and {@link #passTime} will do.
  */
 final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     /** Short, because every test ends with this wait. */
     private static final Duration POLL = Duration.ofMillis(5);
 
     private static final Duration STEP = Duration.ofMillis(50);
+
+    /** The distance from a limit at which both of its sides are tested. */
+    private static final Duration MARGIN = Duration.ofMillis(10);
 
     /** A late loop reads its sockets a few times before it checks for timeouts. */
     private static final int TURNS_OF_A_CHECK = 5;
@@ -163,6 +168,47 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         advance(time);
         // A loop runs its timers in their order, so its next check comes before these.
         awaitTimers(Loop.SWEEP_MILLIS);
+        awaitTurns();
+    }
+
+    /**
+     * Moves the clock, and makes each event loop check its timeouts before and afterwards. Unlike {@link #passTime},
+     * this takes no real time, so it does not wait for a {@code Deadline} or for periodic work.
+     */
+    void step(Duration time) {
+        checkTimeouts();
+        advance(time);
+        checkTimeouts();
+    }
+
+    /** Makes a {@link #step} to the last moment before a limit that begins now. */
+    void stepJustShortOf(Duration limit) {
+        step(limit.minus(MARGIN));
+    }
+
+    /** Makes the {@link #step} from {@link #stepJustShortOf} to the first moment after the limit. */
+    void stepOverLimit() {
+        step(MARGIN.multipliedBy(2));
+    }
+
+    /**
+     * Checks that something has not happened just before a limit, and happens just after it. The proxy must already
+     * have received whatever starts the timer.
+     */
+    void assertExpiresAfter(Duration limit, Callable<Boolean> expired) throws Exception {
+        stepJustShortOf(limit);
+        assertThat(expired.call()).as("expired before %s", limit).isFalse();
+        stepOverLimit();
+        await("the expiry after " + limit).pollInSameThread().until(expired);
+    }
+
+    private void checkTimeouts() {
+        awaitTurns();
+        Sweeps.run(server());
+        awaitTurns();
+    }
+
+    private void awaitTurns() {
         for (int i = 0; i < TURNS_OF_A_CHECK; i++) {
             awaitTimers(0);
         }

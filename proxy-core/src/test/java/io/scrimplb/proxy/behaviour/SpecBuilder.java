@@ -270,6 +270,17 @@ final class SpecBuilder {
         return this;
     }
 
+    /** Takes the default timeouts. They all differ, so a test notices if the wrong one applies. */
+    SpecBuilder defaultTimeouts() {
+        TimeoutSpec usual = TimeoutSpec.defaults();
+        return clientHeader(usual.clientHeader())
+                .clientIdle(usual.clientIdle())
+                .connect(usual.connect())
+                .firstByte(usual.firstByte())
+                .expectContinue(usual.expectContinue())
+                .tunnelIdle(usual.tunnelIdle());
+    }
+
     ProxySpec build() {
         TimeoutSpec timeouts =
                 new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER, expectContinue);

@@ -93,6 +93,12 @@ public final class EndpointExchange {
         }
     }
 
+    /** Reads and drops whatever the peer sends, until it ends the connection. */
+    public void discardUntilClosed() throws IOException {
+        closing = true;
+        socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+    }
+
     boolean closing() {
         return closing;
     }

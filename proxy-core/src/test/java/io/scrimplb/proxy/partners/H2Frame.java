@@ -104,7 +104,7 @@ public record H2Frame(int type, int flags, int stream, byte[] payload) {
         return value;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return ByteBuffer.allocate(9 + payload.length)
                 .put((byte) (payload.length >> 16))
                 .putShort((short) payload.length)

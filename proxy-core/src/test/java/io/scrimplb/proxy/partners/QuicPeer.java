@@ -209,6 +209,11 @@ public final class QuicPeer implements AutoCloseable {
             return trailer;
         }
 
+        /** Whether the response is complete or has failed. */
+        public boolean hasEnded() {
+            return body.isDone();
+        }
+
         public String text() throws Exception {
             return new String(body(), StandardCharsets.UTF_8);
         }
