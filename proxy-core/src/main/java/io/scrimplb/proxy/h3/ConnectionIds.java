@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -48,6 +49,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     private final int index;
     private final Mac mac;
     private final BooleanSupplier validating;
+    private final LongSupplier currentMillis;
     private final long salt = ThreadLocalRandom.current().nextLong();
     private long further;
     private boolean retrying;
@@ -56,11 +58,13 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     /**
      * @param validating reports whether new clients must currently prove that their source address is genuine, by
      *     echoing the token from a QUIC Retry packet
+     * @param currentMillis a time source such as {@link System#currentTimeMillis()}
      */
-    ConnectionIds(int tag, int index, byte[] key, BooleanSupplier validating) {
+    ConnectionIds(int tag, int index, byte[] key, BooleanSupplier validating, LongSupplier currentMillis) {
         this.tag = tag;
         this.index = index;
         this.validating = validating;
+        this.currentMillis = currentMillis;
         try {
             mac = Mac.getInstance(ALGORITHM);
             mac.init(new SecretKeySpec(key, ALGORITHM));
@@ -196,7 +200,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         return Arrays.copyOf(mac.doFinal(), MAC_BYTES);
     }
 
-    private static int seconds() {
-        return (int) TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
+    private int seconds() {
+        return (int) TimeUnit.MILLISECONDS.toSeconds(currentMillis.getAsLong());
     }
 }

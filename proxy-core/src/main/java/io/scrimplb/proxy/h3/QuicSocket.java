@@ -233,7 +233,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             return;
         }
         if (ids == null) {
-            ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
+            ids = new ConnectionIds(
+                    port.tag(), socket.index(), port.key(), this::wantsToken, System::currentTimeMillis);
             ctx.pipeline().addLast(output, codec(ids));
         }
         ids.setSender(packet.sender().getAddress());

@@ -8,12 +8,16 @@ import io.netty.buffer.Unpooled;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionIdsTest {
     private static final InetSocketAddress CLIENT = new InetSocketAddress("192.0.2.1", 4_000);
     private static final InetSocketAddress OTHER = new InetSocketAddress("192.0.2.2", 4_000);
 
-    private final ConnectionIds ids = new ConnectionIds(7, 3, new byte[ConnectionIds.KEY_BYTES], () -> true);
+    private long nowMillis = 1_800_000_000_000L;
+    private final ConnectionIds ids =
+            new ConnectionIds(7, 3, new byte[ConnectionIds.KEY_BYTES], () -> true, () -> nowMillis);
     private final ByteBuf firstId = Unpooled.wrappedBuffer(new byte[] {1, 2, 3, 4, 5, 6, 7, 8});
     private final ByteBuf token =
             Unpooled.wrappedBuffer(new byte[ids.maxTokenLength()]).clear();
@@ -32,6 +36,16 @@ class ConnectionIdsTest {
         assertThat(ids.validateToken(token, CLIENT, id).isValid()).isTrue();
         assertThat(ids.validateToken(token, OTHER, id).isValid()).isFalse();
         assertThat(ids.validateToken(token, CLIENT, ofOther).isValid()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, true", "31, false", "-31, false"})
+    void aTokenHoldsForThirtySeconds(int ageSeconds, boolean valid) {
+        ByteBuf id = retry(CLIENT);
+
+        nowMillis += ageSeconds * 1_000L;
+
+        assertThat(ids.validateToken(token, CLIENT, id).isValid()).isEqualTo(valid);
     }
 
     @Test
