@@ -10,6 +10,10 @@ final class ConnectionDeadlines {
     private long readNanos;
     private long frameNanos;
     private long frames;
+
+    /** Whether the previous read ended in the middle of a frame. */
+    private boolean inFrame;
+
     private long idleNanos;
     private final StallTimer unsent = new StallTimer();
 
@@ -35,10 +39,11 @@ final class ConnectionDeadlines {
      * SETTINGS frame has arrived, call this after every read.
      */
     void readCompleted(H2Codec codec, long nowNanos) {
-        if (!codec.inFrame() || codec.frames() != frames) {
+        if (!inFrame || codec.frames() != frames) {
             frames = codec.frames();
             frameNanos = nowNanos;
         }
+        inFrame = codec.inFrame();
     }
 
     /** Restarts the idle timeout when a stream ends. */
