@@ -69,6 +69,21 @@ final class SlowStartTest {
     }
 
     @Test
+    void theSlowStartLastsAsLongAsTheApplicationSays() {
+        CompiledUpstreams before = empty.next(application(1, 2));
+        letItGrowOld();
+
+        SlowStart start = before.next(application(1, 2, 3))
+                .get("app")
+                .endpoints()
+                .get(2)
+                .state()
+                .slowStart();
+
+        assertThat(start).isEqualTo(new SlowStart(start.beganNanos(), LENGTH.toNanos()));
+    }
+
+    @Test
     void anEndpointThatJoinsOnlyOneOtherGetsItsFullShareAtOnce() {
         CompiledUpstreams before = empty.next(application(1));
         letItGrowOld();
@@ -113,5 +128,10 @@ final class SlowStartTest {
         assertThat(start.share(1_050)).isEqualTo(0.6);
         assertThat(start.share(1_100)).isEqualTo(1);
         assertThat(start.share(5_000)).isEqualTo(1);
+    }
+
+    @Test
+    void theDefaultIsThirtySeconds() {
+        assertThat(EndpointPolicy.DEFAULT.slowStart()).hasSeconds(30);
     }
 }

@@ -120,6 +120,18 @@ class ConnectionOwnerTest {
     }
 
     @Test
+    void aSenderThatPausesForLessThanASecondKeepsItsConnection() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient pausing = proxy.client();
+        String owned = upload(pausing, "");
+
+        proxy.stepJustShortOf(Duration.ofSeconds(1));
+        upload(proxy.client(), "");
+
+        assertThat(upload(pausing, "")).isEqualTo(owned);
+    }
+
+    @Test
     void reservedConnectionsDoNotOccupyAllWorkersUntilTheyTimeOut() throws IOException {
         CompletableFuture<Boolean> workerFreed = new CompletableFuture<>();
         AcceptingSocket scarce = proxy.with(AcceptingSocket.start("two workers at first", (socket, number) -> {

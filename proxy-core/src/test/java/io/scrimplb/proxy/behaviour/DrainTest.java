@@ -14,6 +14,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Draining: takes no new work, and finishes current work within a time limit. */
 class DrainTest {
@@ -167,6 +170,58 @@ class DrainTest {
         assertThat(quiet.closedWithin(PROMPTLY)).isTrue();
     }
 
+    private CompletableFuture<Boolean> beginToDrain() {
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+        await().until(() -> proxy.server().boundListeners().isEmpty());
+        return drained;
+    }
+
+    private long connections() {
+        return proxy.server().traffic().listeners().stream()
+                .mapToLong(ListenerCounters::connections)
+                .sum();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kept", "new", "TLS", "trusted"})
+    void aQuietConnectionHasTwoSecondsForARequest(String kind) throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .https("secure", SpecBuilder.anyPort())
+                .certificates(TestAuthority.SHARED.ec("a.test"))
+                .trusted(kind.equals("trusted") ? "127.0.0.0/8" : "192.0.2.0/24"));
+        RawClient quiet = proxy.with(RawClient.connect(proxy.address(kind.equals("TLS") ? "secure" : "web")));
+        if (kind.equals("kept")) {
+            quiet.get("a.test", "/");
+        }
+        await().until(() -> connections() == 1);
+        CompletableFuture<Boolean> drained = beginToDrain();
+
+        proxy.assertExpiresAfter(Duration.ofSeconds(2), () -> !quiet.isSilent());
+
+        assertEnds(drained);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBrowserHasTwoSecondsForARequestAndOneMoreToConfirmTheEnd(boolean used) throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client browser = proxy.with(H2Client.connect(proxy.web()));
+        if (used) {
+            browser.fetch("a.test", "/", "user-agent: Mozilla/5.0");
+        }
+        browser.stillServes().answeringNothing();
+        CompletableFuture<Boolean> drained = beginToDrain();
+
+        proxy.assertExpiresAfter(Duration.ofSeconds(2), () -> !browser.silentFor(Duration.ofMillis(20)));
+        assertThat(browser.next(H2Frame.GOAWAY, 0).number()).isEqualTo(Integer.MAX_VALUE);
+        browser.next(H2Frame.PING, 0);
+        proxy.assertExpiresAfter(Duration.ofSeconds(1), () -> !browser.silentFor(Duration.ofMillis(20)));
+        assertThat(browser.next(H2Frame.GOAWAY, 0).number()).isEqualTo(used ? 1 : 0);
+
+        browser.close();
+        assertEnds(drained);
+    }
+
     @Test
     void aBrowserIsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
         proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
@@ -224,9 +279,12 @@ class DrainTest {
     void whatDoesNotEndInTimeIsReported() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
+        long start = System.nanoTime();
 
-        assertThat(drain(Duration.ofMillis(100)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
+        assertThat(drain(Duration.ofMillis(500)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
                 .isFalse();
+
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(500));
         answer.countDown();
     }
 

@@ -35,6 +35,24 @@ class ExpiredRoutesTest {
         assertThat(open.get("a.test", "/").text()).isEqualTo("new");
     }
 
+    @Test
+    void routesAreUsedUntilTheMomentOfTheirExpiry() throws IOException {
+        proxy.start(routesTo(proxy.with(HttpEndpoint.named("old"))));
+        RawClient client = proxy.client();
+        Duration life = Duration.ofSeconds(2);
+        proxy.server().expireRoutesAt(proxy.nanoTime() + life.toNanos());
+
+        proxy.stepJustShortOf(life);
+        assertThat(client.get("a.test", "/").text()).isEqualTo("old");
+        proxy.stepOverLimit();
+        client.head("GET / HTTP/1.1", "Host: a.test");
+        proxy.step(Duration.ZERO);
+
+        proxy.swap(routesTo(proxy.with(HttpEndpoint.named("new"))));
+        proxy.server().expireRoutesAt(proxy.nanoTime() + life.toNanos());
+        assertThat(client.response().text()).isEqualTo("new");
+    }
+
     private static SpecBuilder routesTo(HttpEndpoint endpoint) {
         return SpecBuilder.web()
                 .upstream("app", endpoint.address())

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.check.CheckChange;
+import io.scrimplb.proxy.partners.EndpointExchange;
 import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.ProxyHeaderEndpoint;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
-import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -191,12 +191,8 @@ class HealthCheckTest {
     }
 
     private String faultOf(InetSocketAddress address) {
-        return faultOf(address, NEVER);
-    }
-
-    private String faultOf(InetSocketAddress address, Duration timeout) {
         proxy.start(checked(
-                new HealthCheckSpec(CHECK.path(), CHECK.host(), CHECK.expectedStatus(), INTERVAL, timeout, 1, 2),
+                new HealthCheckSpec(CHECK.path(), CHECK.host(), CHECK.expectedStatus(), INTERVAL, NEVER, 1, 2),
                 ConnectionSpec.HTTP,
                 address));
         awaitUnhealthy(1);
@@ -205,9 +201,18 @@ class HealthCheckTest {
 
     @Test
     void endpointThatDoesNotAnswerInTimeIsUnhealthy() {
-        proxy.runClock();
-        assertThat(faultOf(proxy.with(StallingEndpoint.withoutAnswer()).address(), Duration.ofMillis(200)))
-                .isEqualTo("GET /healthz: no response within 200 ms");
+        HttpEndpoint silent = proxy.with(HttpEndpoint.start(EndpointExchange::connectionEnded));
+        Duration timeout = Duration.ofMillis(100);
+        proxy.start(
+                checked(new HealthCheckSpec("/healthz", NEVER, timeout, 1, 1), ConnectionSpec.HTTP, silent.address()));
+        await().until(() -> silent.requests() == 1);
+
+        proxy.passTime(timeout.minusMillis(10));
+        assertThat(unhealthy()).isEmpty();
+        proxy.advance(Duration.ofMillis(20));
+
+        awaitUnhealthy(1);
+        assertThat(unhealthy().get(0).reason()).isEqualTo("GET /healthz: no response within 100 ms");
     }
 
     @Test

@@ -114,6 +114,38 @@ class HoldTest {
         assertThat(client.response().text()).isEqualTo("a");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"PAUSED", "SLEEPING"})
+    void aRequestWaitsAMinuteForTheRelease(Hold hold) throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()).queue(QueueSpec.DEFAULT));
+        hold(a.address(), hold);
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        proxy.awaitQueued();
+
+        proxy.assertExpiresAfter(Duration.ofMinutes(1), () -> proxy.server().activeExchanges() == 0);
+
+        assertThat(client.response().status()).isEqualTo(503);
+    }
+
+    @Test
+    void aResponseWithoutALengthCountsAsAStreamAfterFiveSeconds() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        proxy.client().head("GET /chunks HTTP/1.1", "Host: a.test").responseHead();
+
+        proxy.assertExpiresAfter(
+                Duration.ofSeconds(5),
+                () -> usage(a.address()).endpoints().get(0).streams() == 1);
+    }
+
+    @Test
+    void keepingAwakeEndsAfterItsTime() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        hold(a.address(), Hold.SLEEPING);
+        proxy.server().members().keepAwake(member(a.address()), "app", Duration.ofSeconds(7));
+
+        proxy.assertExpiresAfter(Duration.ofSeconds(7), () -> usage(a.address()).waiting() == 0);
+    }
+
     @Test
     void tcpConnectionsWaitToo() throws Exception {
         TcpEchoEndpoint echo = proxy.with(new TcpEchoEndpoint());

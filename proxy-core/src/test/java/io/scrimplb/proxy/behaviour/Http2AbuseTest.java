@@ -20,6 +20,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Attacks on HTTP/2, named after their CVE if there is one. A second client must be served before, during and after each. */
 class Http2AbuseTest {
@@ -237,6 +240,89 @@ class Http2AbuseTest {
         assertThat((long) begun.get()).isLessThanOrEqualTo(128 * (1 + quarterSeconds));
     }
 
+    /** Makes all requests wait in a filter, and counts them. */
+    private AtomicInteger holdRequests() {
+        AtomicInteger begun = new AtomicInteger();
+        RequestFilter holds = request -> {
+            if (request.info().target().equals("/held")) {
+                begun.incrementAndGet();
+                var unused = request.suspend(() -> {});
+            }
+            return null;
+        };
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).filters(holds).revision(2));
+        return begun;
+    }
+
+    private static List<Integer> openAllStreams(H2Client client) throws IOException {
+        List<Integer> streams = new ArrayList<>();
+        for (int i = 0; i < 128; i++) {
+            streams.add(client.get("a.test", "/held"));
+        }
+        client.stillServes();
+        return streams;
+    }
+
+    private void cancel(List<Integer> streams) throws IOException {
+        attacker.send(streams.stream()
+                .map(stream -> H2Frame.reset(stream, H2Frame.CANCEL))
+                .toArray(H2Frame[]::new));
+        attacker.stillServes();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"240, 128", "260, 256"})
+    void onlyRequestsThatAreCancelledWithinAQuarterOfASecondDelayLaterOnes(int ageMillis, int expected)
+            throws Exception {
+        AtomicInteger begun = holdRequests();
+        List<Integer> streams = openAllStreams(attacker);
+
+        proxy.step(Duration.ofMillis(ageMillis));
+        cancel(streams);
+        openAllStreams(attacker);
+
+        assertThat(begun).hasValue(expected);
+    }
+
+    @Test
+    void cancelledRequestsStopCountingAsRunningWithinAQuarterOfASecond() throws Exception {
+        AtomicInteger begun = holdRequests();
+        cancel(openAllStreams(attacker));
+
+        proxy.step(Duration.ofMillis(125));
+        for (int i = 0; i < 128; i++) {
+            cancel(List.of(attacker.get("a.test", "/held")));
+        }
+
+        assertThat(begun.get() - 128)
+                .as("requests begun after half of that time")
+                .isBetween(63, 65);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"990, true", "1010, false"})
+    void onlyRequestsThatAreDroppedWithinASecondCountAsAFlood(int ageMillis, boolean flood) throws Exception {
+        holdRequests();
+        List<H2Client> dropped = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            dropped.add(proxy.with(H2Client.connect(proxy.web())));
+            openAllStreams(dropped.get(i));
+        }
+
+        proxy.step(Duration.ofMillis(ageMillis));
+        for (H2Client client : dropped) {
+            client.close();
+        }
+        proxy.awaitNothingInFlight();
+
+        if (flood) {
+            attacker.get("a.test", "/");
+            assertThat(attacker.ended()).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
+        } else {
+            assertThat(attacker.fetch("a.test", "/").text()).isEqualTo("fine");
+        }
+    }
+
     @Test
     void cve20258671MadeYouResetByWindowUpdatesOfZeroEndsTheConnection() throws Exception {
         boolean taken = true;
@@ -305,6 +391,17 @@ class Http2AbuseTest {
     @Test
     void cve20199512APingFloodEndsTheConnection() throws Exception {
         assertThat(flood(FLOOD, H2Frame.ping(1))).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
+    }
+
+    @Test
+    void aConnectionRegainsAHundredUselessFramesASecond() throws Exception {
+        H2Frame useless = H2Frame.of(0x77, 0, 0, (byte) 1);
+        attacker.send(Collections.nCopies(950, useless).toArray(H2Frame[]::new)).stillServes();
+
+        proxy.step(Duration.ofSeconds(5));
+
+        attacker.send(Collections.nCopies(500, useless).toArray(H2Frame[]::new)).stillServes();
+        assertThat(flood(100, useless)).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
     }
 
     @Test

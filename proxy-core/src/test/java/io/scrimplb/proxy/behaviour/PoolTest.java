@@ -4,17 +4,24 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What happens to idle connections to endpoints. */
 class PoolTest {
+    /** Too short for the proxy to suspect the endpoint and open a connection of its own. */
+    private static final Duration RESPONSE_TIME = Duration.ofMillis(50);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -118,5 +125,78 @@ class PoolTest {
         }
 
         assertThat(endpoint.connections()).isEqualTo(2);
+    }
+
+    @Test
+    void aConnectionIsKeptFor25SecondsFromItsLastResponse() throws Exception {
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
+            proxy.advance(RESPONSE_TIME);
+            exchange.send(200, "a");
+        }));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+
+        assertKeptFor25Seconds(endpoint::connections, endpoint::open);
+    }
+
+    @Test
+    void anHttp2ConnectionIsKeptFor25SecondsFromItsLastResponse() throws Exception {
+        H2Endpoint endpoint = proxy.with(H2Endpoint.start(exchange -> {
+            proxy.advance(RESPONSE_TIME);
+            exchange.send(200, "a");
+        }));
+        proxy.start(SpecBuilder.webToHttp2(endpoint.address()));
+
+        assertKeptFor25Seconds(endpoint::connections, endpoint::open);
+    }
+
+    private void assertKeptFor25Seconds(IntSupplier accepted, IntSupplier open) throws Exception {
+        Duration limit = Duration.ofSeconds(25);
+        RawClient client = proxy.client();
+        client.get("a.test", "/");
+        for (int i = 0; i < 2; i++) {
+            proxy.stepJustShortOf(limit);
+            client.get("a.test", "/");
+        }
+        assertThat(accepted.getAsInt()).isOne();
+
+        proxy.assertExpiresAfter(limit, () -> open.getAsInt() == 0);
+    }
+
+    /** The endpoint may close an older connection just as the request is sent, and a POST cannot be repeated. */
+    @ParameterizedTest
+    @CsvSource({"1990, 1", "2010, 2"})
+    void aPostTakesOnlyAConnectionThatWasUsedWithinTwoSeconds(int idleMillis, int connections) throws Exception {
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.named("a"));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient client = proxy.client();
+        client.get("a.test", "/");
+
+        proxy.step(Duration.ofMillis(idleMillis));
+        client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 0").response();
+
+        assertThat(endpoint.connections()).isEqualTo(connections);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2990, 3", "3010, 1"})
+    void anHttp2ConnectionThatIsSilentForTheConnectTimeoutGetsNoNewRequests(int silentMillis, int numberOnConnection)
+            throws Exception {
+        CompletableFuture<Void> asked = new CompletableFuture<>();
+        H2Endpoint endpoint = proxy.with(H2Endpoint.start(exchange -> {
+            if (exchange.path().equals("/silent")) {
+                asked.complete(null);
+            } else {
+                exchange.send(200, String.valueOf(exchange.number()));
+            }
+        }));
+        proxy.start(SpecBuilder.webToHttp2(endpoint.address()).defaultTimeouts());
+        RawClient client = proxy.client();
+        client.get("a.test", "/");
+        proxy.client().head("GET /silent HTTP/1.1", "Host: a.test");
+        await().until(asked::isDone);
+
+        proxy.step(Duration.ofMillis(silentMillis));
+
+        assertThat(client.get("a.test", "/").text()).isEqualTo(String.valueOf(numberOnConnection));
     }
 }

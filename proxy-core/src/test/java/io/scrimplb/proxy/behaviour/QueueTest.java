@@ -167,6 +167,18 @@ final class QueueTest {
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("no-endpoint");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"HTTP", "TCP"})
+    void theDefaultWaitIsFiveSeconds(EndpointKind kind) throws Exception {
+        proxy.start(kind.spec().queue(QueueSpec.DEFAULT));
+        CompletableFuture<Boolean> answered = ask(kind);
+        proxy.awaitQueued();
+
+        proxy.assertExpiresAfter(Duration.ofSeconds(5), () -> proxy.server().activeExchanges() == 0);
+
+        assertThat(answered.join()).isFalse();
+    }
+
     @Test
     void whenTheQueueIsFullFurtherRequestsGet503AtOnceUntilSomebodyLeaves() throws Exception {
         proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 2, NEVER)));

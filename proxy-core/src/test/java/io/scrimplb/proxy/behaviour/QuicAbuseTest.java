@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -56,6 +57,7 @@ final class QuicAbuseTest {
     private static final String SECURE = "secure";
     private static final String HOST = "app.example";
     private static final int LARGE = 1_000_000;
+    private static final int RETRY_PACKET = 0xf0;
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture().loops(1);
@@ -127,6 +129,43 @@ final class QuicAbuseTest {
                 return counters().handshakes(HandshakeResult.MALFORMED) > 0;
             });
         }
+    }
+
+    /** Sends the first packet of a new connection, and returns whether the proxy asks for proof of the address. */
+    private boolean isAskedForProof(byte... frames) throws Exception {
+        DatagramSocket stranger = proxy.with(new DatagramSocket());
+        stranger.connect(proxy.address(SECURE));
+        stranger.setSoTimeout(PATIENCE_MILLIS);
+        send(stranger, new FirstPackets().next(Arrays.copyOf(frames, FirstPackets.FRAME_BYTES)));
+        byte[] answer = new byte[2_000];
+        stranger.receive(new DatagramPacket(answer, answer.length));
+        return (answer[0] & RETRY_PACKET) == RETRY_PACKET;
+    }
+
+    @Test
+    void aHandshakeHasTenSeconds() throws Exception {
+        proxy.swap(spec(0).defaultTimeouts());
+        // CRYPTO with the first byte of a ClientHello.
+        assertThat(isAskedForProof(new byte[] {6, 0, 1, 1})).isFalse();
+
+        proxy.assertExpiresAfter(Duration.ofSeconds(10), () -> counters().handshakes(HandshakeResult.TIMEOUT) == 1);
+    }
+
+    @Test
+    void fiftyHandshakesASecondMayBeginWithoutProofOfTheirAddress() throws Exception {
+        byte[] firstByteOfHello = {6, 0, 1, 1};
+        // Ends each handshake, so that the limit for concurrent ones does not apply.
+        proxy.swap(spec(0).clientHeader(Duration.ofMillis(1)));
+        proxy.step(Duration.ofSeconds(1));
+        for (int i = 0; i < 50; i++) {
+            assertThat(isAskedForProof(firstByteOfHello)).as("handshake %d", i).isFalse();
+            proxy.step(Duration.ofMillis(2));
+        }
+
+        proxy.stepJustShortOf(Duration.ofMillis(900));
+        assertThat(isAskedForProof(firstByteOfHello)).isTrue();
+        proxy.stepOverLimit();
+        assertThat(isAskedForProof(firstByteOfHello)).isFalse();
     }
 
     @Test

@@ -38,6 +38,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.testing.Part;
@@ -764,6 +765,54 @@ final class QuicTest {
 
         client.awaitClosedByProxy();
         assertThat(client.goAways()).isNotEmpty();
+    }
+
+    @Test
+    void anIdleConnectionHasAMinute() throws Exception {
+        proxy.start(spec().defaultTimeouts());
+        QuicPeer returning = client();
+        QuicPeer idle = client();
+        await().until(() -> counters().handshakes(HandshakeResult.OK) == 2);
+
+        proxy.stepJustShortOf(Duration.ofSeconds(60));
+        assertThat(returning.get(HOST, "/").status()).isEqualTo(200);
+        assertThat(returning.goAways()).isEmpty();
+        proxy.stepOverLimit();
+
+        await().until(() -> !idle.goAways().isEmpty());
+    }
+
+    @Test
+    void aHeadHasTenSeconds() throws Exception {
+        proxy.start(spec().defaultTimeouts());
+        QuicPeer client = client();
+        QuicPeer.Call incomplete = client.openWithIncompleteHead();
+        client.get(HOST, "/").body();
+
+        proxy.stepJustShortOf(Duration.ofSeconds(10));
+        client.get(HOST, "/").body();
+        assertThat(incomplete.hasEnded()).isFalse();
+        proxy.stepOverLimit();
+
+        assertThatThrownBy(incomplete::body).hasCauseInstanceOf(QuicStreamResetException.class);
+    }
+
+    /** Otherwise a browser or a router would drop the connection as idle. */
+    @Test
+    void aClientThatWaitsForItsResponseGetsAPacketEveryTenSeconds() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+        QuicPeer.Call call = client.get(HOST, "/wait");
+        awaitActive(1);
+
+        for (int i = 0; i < 5; i++) {
+            long before = client.connection().collectStats().get().recv();
+            proxy.step(Duration.ofMillis(10_010));
+            await().until(() -> client.connection().collectStats().get().recv() > before);
+        }
+
+        release.complete(null);
+        assertThat(call.status()).isEqualTo(200);
     }
 
     @Test

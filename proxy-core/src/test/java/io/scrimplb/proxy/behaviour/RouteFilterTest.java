@@ -77,6 +77,20 @@ class RouteFilterTest {
     }
 
     @Test
+    void aClientRegainsItsRequestsAtTheRateOfTheLimit() throws Exception {
+        start(new RateLimitSpec(6, Duration.ofMinutes(1), 1, ""));
+        RawClient client = proxy.client();
+        assertThat(client.get("a.test", "/").status()).isEqualTo(200);
+
+        proxy.stepJustShortOf(Duration.ofSeconds(10));
+        assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(429);
+        proxy.stepOverLimit();
+
+        assertThat(client.get("a.test", "/").status()).isEqualTo(200);
+        assertThat(client.get("a.test", "/").status()).isEqualTo(429);
+    }
+
+    @Test
     void aRateCanCountForAHeaderAndSurvivesAChangeOfOtherFilters() throws Exception {
         FilterSpec limit = new RateLimitSpec(1, HOUR, 1, "X-Api-Key");
         start(limit);

@@ -13,12 +13,11 @@ final class CheckRateTest {
     void manyEndpointsAreCheckedMoreRarelySoThatAllChecksTogetherStayBounded() {
         double seconds = HealthChecks.leastDelayNanos(MANY) / (double) TimeUnit.SECONDS.toNanos(1);
 
-        assertThat(MANY / seconds).isBetween(HealthChecks.MAX_PER_SECOND * 0.99, HealthChecks.MAX_PER_SECOND * 1.01);
+        assertThat(MANY / seconds).isBetween(299.0, 301.0);
     }
 
     @Test
     void aFewHundredEndpointsKeepTheShortestInterval() {
-        assertThat(HealthChecks.leastDelayNanos(HealthChecks.MAX_PER_SECOND))
-                .isLessThanOrEqualTo(TimeUnit.SECONDS.toNanos(1));
+        assertThat(HealthChecks.leastDelayNanos(300)).isLessThanOrEqualTo(TimeUnit.SECONDS.toNanos(1));
     }
 }

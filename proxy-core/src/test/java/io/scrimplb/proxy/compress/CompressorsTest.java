@@ -116,7 +116,7 @@ final class CompressorsTest {
     }
 
     @Test
-    void compressionTakesHalfOfTheTime() {
-        assertThat(greedy(new CompressionBudget(() -> PLENTY, 0), 80_000)).isBetween(40_000, 41_001);
+    void compressionTakesHalfOfTheTimeAndOneSavedSecond() {
+        assertThat(greedy(new CompressionBudget(() -> PLENTY, 0), 80_000)).isBetween(40_990, 41_001);
     }
 }

@@ -25,8 +25,8 @@ final class ResponseTimeTest {
     void aSlowEndpointThatGetsNoRequestsIsForgivenInTime() {
         time.observe(800 * MILLI, false, SECOND);
 
-        assertThat(time.nanos(SECOND + ResponseTime.HALF_LIFE_NANOS)).isEqualTo(400 * MILLI);
-        assertThat(time.nanos(SECOND + 3 * ResponseTime.HALF_LIFE_NANOS)).isEqualTo(100 * MILLI);
+        assertThat(time.nanos(SECOND + 5 * SECOND)).isEqualTo(400 * MILLI);
+        assertThat(time.nanos(SECOND + 15 * SECOND)).isEqualTo(100 * MILLI);
     }
 
     @Test

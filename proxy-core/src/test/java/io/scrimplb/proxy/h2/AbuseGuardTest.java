@@ -1,11 +1,16 @@
 package io.scrimplb.proxy.h2;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AbuseGuardTest {
     private final AbuseGuard guard = new AbuseGuard(0);
@@ -54,5 +59,43 @@ class AbuseGuardTest {
                     }
                 })
                 .hasMessageContaining("useless frames");
+    }
+
+    /** Returns how many of 10,000 frames the guard tolerates. */
+    private static int tolerated(Frame frame) {
+        int count = 0;
+        try {
+            for (; count < 10_000; count++) {
+                frame.arrive();
+            }
+        } catch (Http2Exception refused) {
+            assertThat(refused.error()).isEqualTo(Http2Error.ENHANCE_YOUR_CALM);
+        }
+        return count;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "9, 0", "11, 1", "1000, 100", "5000, 500", "3600000, 1000"})
+    void aThousandPingsAreAllowedAtOnceAndThenAHundredASecond(long pauseMillis, int regained) throws Http2Exception {
+        ping(1_000);
+        long later = TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+
+        assertThat(tolerated(() -> guard.countFrame(8, Http2FrameTypes.PING, 0, later)))
+                .isEqualTo(regained);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "9, 0", "11, 1", "1000, 100", "3600000, 200"})
+    void twoHundredResetsAreAllowedAtOnceAndThenAHundredASecond(long pauseMillis, int regained) throws Http2Exception {
+        for (int i = 0; i < 200; i++) {
+            guard.reset(0);
+        }
+        long later = TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+
+        assertThat(tolerated(() -> guard.reset(later))).isEqualTo(regained);
+    }
+
+    private interface Frame {
+        void arrive() throws Http2Exception;
     }
 }

@@ -2,8 +2,11 @@ package io.scrimplb.proxy.h2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.exchange.Exchange;
+import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.ProxyTrust;
@@ -17,9 +20,12 @@ import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.loop.Loop;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class H2ClientConnectionTest {
     /** Then each loop's share of the memory is next to nothing. */
@@ -27,7 +33,9 @@ final class H2ClientConnectionTest {
 
     private static final int MORE_THAN_FAIR = H2Limits.FAIR_BYTES + 1;
 
-    private final Loop loop = DetachedLoop.make();
+    private long nowNanos;
+    private boolean clientReads = true;
+    private final Loop loop = DetachedLoop.withClock(() -> nowNanos);
     private H2ClientConnection connection;
     private EmbeddedChannel channel;
 
@@ -46,7 +54,15 @@ final class H2ClientConnectionTest {
         connection = H2ClientConnection.priorKnowledge(
                 new H2Resources(new Exchange.Pool(loop, context), MANY_LOOPS),
                 new ListenerHandle("web", 0, new ListenerCounters("web", 1)));
-        channel = new EmbeddedChannel(connection);
+        channel = new EmbeddedChannel() {
+            @Override
+            protected void doWrite(ChannelOutboundBuffer waiting) throws Exception {
+                if (clientReads) {
+                    super.doWrite(waiting);
+                }
+            }
+        };
+        channel.pipeline().addLast(connection);
     }
 
     @AfterEach
@@ -91,5 +107,30 @@ final class H2ClientConnectionTest {
 
         assertThat(connection.heldBytes()).isEqualTo(1000);
         assertThat(connection.progressMark()).isGreaterThan(before);
+    }
+
+    private void sweepAt(long nanos) {
+        nowNanos = nanos;
+        loop.tick();
+        loop.forEachSweepable(sweepable -> sweepable.sweep(nanos));
+    }
+
+    /** With little output, the connection first reaches its idle timeout, and then waits for its GOAWAY to be read. */
+    @ParameterizedTest
+    @CsvSource({"1000000, 1", "1000, 2"})
+    void aClientThatDoesNotReadIsCutAfterItsIdleTime(int waitingBytes, int minutes) {
+        channel.writeInbound(
+                Unpooled.copiedBuffer(Preface.BYTES, H2Frame.settings().bytes()).skipBytes(Preface.HEAD_BYTES));
+        connection.readDeferred();
+        clientReads = false;
+        channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[waitingBytes]));
+        sweepAt(0);
+
+        long step = TimeUnit.SECONDS.toNanos(1);
+        while (channel.isOpen() && nowNanos < 200 * step) {
+            sweepAt(nowNanos + step);
+        }
+
+        assertThat(nowNanos / step).isBetween(60L * minutes, 60L * minutes + 3);
     }
 }

@@ -16,7 +16,8 @@ class UploadBrakeTest {
         assertThat(brake.drops(waiting, 1_200, 0.9, 0)).isFalse();
         assertThat(brake.drops(waiting, 1_200, 0.9, 1)).isTrue();
         assertThat(brake.drops(waiting, 1_200, 0.1, 2)).isFalse();
-        assertThat(brake.drops(waiting, 1_200, 0.9, UploadBrake.PERIOD_NANOS)).isFalse();
+        assertThat(brake.drops(waiting, 1_200, 0.9, 49_000_000)).isTrue();
+        assertThat(brake.drops(waiting, 1_200, 0.9, 50_000_000)).isFalse();
     }
 
     @Test

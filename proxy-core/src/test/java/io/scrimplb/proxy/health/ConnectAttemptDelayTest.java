@@ -11,7 +11,7 @@ final class ConnectAttemptDelayTest {
 
     @Test
     void aFarEndpointGetsMoreTime() {
-        assertThat(patience.nanos()).isEqualTo(ConnectAttemptDelay.MIN_NANOS);
+        assertThat(patience.nanos()).isEqualTo(150 * MILLIS);
 
         patience.connected(200 * MILLIS);
 
@@ -22,6 +22,6 @@ final class ConnectAttemptDelayTest {
     void aConnectionWhosePacketsWereLostDoesNotLetLaterOnesWaitForSeconds() {
         patience.connected(7_000 * MILLIS);
 
-        assertThat(patience.nanos()).isEqualTo(ConnectAttemptDelay.MAX_NANOS);
+        assertThat(patience.nanos()).isEqualTo(750 * MILLIS);
     }
 }

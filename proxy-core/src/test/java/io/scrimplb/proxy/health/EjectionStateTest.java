@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class EjectionStateTest {
     private static final long MILLIS = 1_000_000;
@@ -82,7 +84,16 @@ final class EjectionStateTest {
         state.connected(SECONDS);
         state.ended(Outcome.REFUSED, 2 * SECONDS);
 
-        assertThat(state.mayBeRestarting(3 * SECONDS)).isTrue();
-        assertThat(state.mayBeRestarting(33 * SECONDS)).isFalse();
+        assertThat(state.mayBeRestarting(32 * SECONDS - 1)).isTrue();
+        assertThat(state.mayBeRestarting(32 * SECONDS)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UNREACHABLE, 1500", "SILENT, 50000"})
+    void anEndpointThatDoesNotRespondCountsAsDeadOnlyAfterAWhile(EjectionReason reason, long millis) {
+        state.eject(reason, 0);
+
+        assertThat(state.isDead(millis * MILLIS - 1)).isFalse();
+        assertThat(state.isDead(millis * MILLIS)).isTrue();
     }
 }

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -50,19 +51,7 @@ final class EndpointFactsTest {
 
     @Test
     void aMembersReportStartsOneCheckASecondAndSilenceEndsSessionsLate() {
-        AtomicInteger checks = new AtomicInteger();
-        health.setChecker(new EndpointHealth.Checker() {
-            @Override
-            public void resume() {}
-
-            @Override
-            public void restart() {}
-
-            @Override
-            public void confirm() {
-                checks.incrementAndGet();
-            }
-        });
+        AtomicInteger checks = countChecks(health);
         long now = System.nanoTime();
 
         health.report(new HealthState.Reported(false, false, false, Hold.NONE));
@@ -71,8 +60,21 @@ final class EndpointFactsTest {
         assertThat(health.liveness(now)).isEqualTo(Liveness.RUNNING);
 
         health.checkTimedOut(true, now);
-        assertThat(health.liveness(now + EjectionState.BUSY_NANOS - 1)).isEqualTo(Liveness.RUNNING);
-        assertThat(health.liveness(now + EjectionState.BUSY_NANOS)).isEqualTo(Liveness.STOPPED);
+        assertThat(health.liveness(now + TimeUnit.SECONDS.toNanos(50) - 1)).isEqualTo(Liveness.RUNNING);
+        assertThat(health.liveness(now + TimeUnit.SECONDS.toNanos(50))).isEqualTo(Liveness.STOPPED);
+    }
+
+    @Test
+    void suspicionsStartAtMostOneCheckASecond() {
+        EndpointHealth suspected = new EndpointHealth(() -> 0);
+        AtomicInteger checks = countChecks(suspected);
+        long second = TimeUnit.SECONDS.toNanos(1);
+
+        suspected.suspect(0);
+        suspected.suspect(second - 1);
+        assertThat(checks).hasValue(1);
+        suspected.suspect(second);
+        assertThat(checks).hasValue(2);
     }
 
     @Test
@@ -127,6 +129,23 @@ final class EndpointFactsTest {
         assertState(Standing.UNREACHABLE, Liveness.DOWN);
         health.configure(HealthInputs.administered(AdminState.DRAINING));
         assertState(Standing.EXCLUDED, Liveness.STOPPED);
+    }
+
+    private static AtomicInteger countChecks(EndpointHealth health) {
+        AtomicInteger checks = new AtomicInteger();
+        health.setChecker(new EndpointHealth.Checker() {
+            @Override
+            public void resume() {}
+
+            @Override
+            public void restart() {}
+
+            @Override
+            public void confirm() {
+                checks.incrementAndGet();
+            }
+        });
+        return checks;
     }
 
     private void assertState(Standing standing, Liveness liveness) {

@@ -6,8 +6,11 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three endpoints that take requests in turn. */
 final class OutlierDetectorTest {
@@ -59,6 +62,18 @@ final class OutlierDetectorTest {
         send(15, 100, request -> request % 3 == 1);
 
         assertThat(outliers).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9999, true", "10001, false"})
+    void errorsAddUpForTenSeconds(long millis, boolean suspected) {
+        ErrorWindow window = endpoints.get(0);
+        for (int i = 1; i < 5; i++) {
+            window.add(client(i), i, 0);
+        }
+
+        assertThat(window.add(client(5), 5, TimeUnit.MILLISECONDS.toNanos(millis)))
+                .isEqualTo(suspected);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class RetryBudgetTest {
@@ -29,5 +30,14 @@ final class RetryBudgetTest {
 
         // The requests of the others.
         assertThat(left(500_000, 1)).isEqualTo(RetryBudget.FLOOR - 1);
+    }
+
+    @Test
+    void aBudgetThatIsUsedUpIsRenewedAfterTenSeconds() {
+        long window = TimeUnit.SECONDS.toNanos(10);
+        int floor = left(0, 0);
+
+        assertThat(left(0, window)).isZero();
+        assertThat(left(0, window + 1)).isEqualTo(floor);
     }
 }

@@ -3,6 +3,8 @@ package io.scrimplb.proxy.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class StallDetectorTest {
     private static final long MILLIS = 1_000_000;
@@ -52,5 +54,26 @@ final class StallDetectorTest {
         wait(4 * 3600, 0, true);
 
         assertThat(questions).isBetween(50, 70);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"99, false", "100, true"})
+    void aQuickEndpointStallsAfterATenthOfASecond(long waitedMillis, boolean stalled) {
+        stall.waiting(waitedMillis * MILLIS, MILLIS, now);
+
+        assertThat(stall.isStalled()).isEqualTo(stalled);
+    }
+
+    @Test
+    void eachFalseAlarmDoublesTheTrustFromASecondToAMinute() {
+        for (int seconds : new int[] {1, 2, 4, 8, 16, 32, 60, 60}) {
+            stall.markResponsive(now);
+            now += seconds * 1_000 * MILLIS;
+
+            stall.waiting(SWEEP, 0, now - MILLIS);
+            assertThat(stall.isStalled()).as("before %d s", seconds).isFalse();
+            stall.waiting(SWEEP, 0, now + MILLIS);
+            assertThat(stall.isStalled()).as("after %d s", seconds).isTrue();
+        }
     }
 }

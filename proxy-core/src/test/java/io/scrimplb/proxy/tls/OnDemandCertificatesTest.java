@@ -11,6 +11,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -49,7 +50,9 @@ class OnDemandCertificatesTest {
         assertThat(isServed("0.lan", 1)).isTrue();
         assertThat(isServed("other.lan", 2)).isTrue();
 
-        nowNanos += OnDemandCertificates.PERIOD.toNanos();
+        nowNanos += TimeUnit.SECONDS.toNanos(10) - 1;
+        assertThat(isServed("later.lan", 1)).isFalse();
+        nowNanos++;
         assertThat(isServed("later.lan", 1)).isTrue();
     }
 

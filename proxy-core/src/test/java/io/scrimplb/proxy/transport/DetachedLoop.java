@@ -4,6 +4,7 @@ import io.netty.channel.DefaultEventLoop;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.socket.KernelPipes;
+import java.util.function.LongSupplier;
 
 /** Creates event loops that never run a task, for tests that need one only as a parameter and use its objects themselves. */
 public final class DetachedLoop {
@@ -19,7 +20,15 @@ public final class DetachedLoop {
     }
 
     public static Loop make(MemoryBudget budget) {
-        return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget, System::nanoTime);
+        return make(budget, System::nanoTime);
+    }
+
+    public static Loop withClock(LongSupplier clock) {
+        return make(new MemoryBudget(1), clock);
+    }
+
+    private static Loop make(MemoryBudget budget, LongSupplier clock) {
+        return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget, clock);
     }
 
     /** Releases the loop's buffers. */

@@ -252,11 +252,11 @@ final class HostileBackendTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, true", "true, false"})
-    void itCannotTalkForEverWithoutReading(boolean stalled, boolean staysOpen) {
+    @CsvSource({"false, 125, true", "true, 119, true", "true, 125, false"})
+    void itCannotTalkForMoreThanTwoMinutesWithoutReading(boolean stalled, int seconds, boolean staysOpen) {
         output.stalled = stalled;
 
-        for (int i = 0; i < TunnelConnection.UNREAD_TICKS + 10; i++) {
+        for (int i = 0; i < seconds * 1_000 / TunnelConnection.TICK_MILLIS; i++) {
             send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, 0, 0, 0, 1);
             connection.tick();
             channel.runPendingTasks();

@@ -14,6 +14,8 @@ import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The pings on a connection without streams. */
 final class RestingConnectionTest {
@@ -54,6 +56,22 @@ final class RestingConnectionTest {
         }
 
         assertThat(channel.isOpen()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, true", "3, false"})
+    void aBackendMayPingTwiceASecond(int perSecond, boolean staysOpen) {
+        open(SLOT);
+
+        for (int second = 0; second < 2 * HubConnection.MAX_CONTROL_FRAMES && channel.isOpen(); second++) {
+            writesIn(1, true);
+            for (int i = 0; i < perSecond && channel.isOpen(); i++) {
+                send(Http2FrameTypes.PING, 0, PING);
+            }
+            channel.releaseOutbound();
+        }
+
+        assertThat(channel.isOpen()).isEqualTo(staysOpen);
     }
 
     @Test
@@ -111,6 +129,46 @@ final class RestingConnectionTest {
             writesIn(6, false);
 
             assertThat(first.isUnresponsive()).isTrue();
+        }
+    }
+
+    @Test
+    void aSilentBackendIsSuspectedWithinThreeSecondsAndCutAfterFifteen() {
+        open(SLOT);
+
+        writesIn(2, false);
+        assertThat(connection.isUnresponsive()).isFalse();
+        writesIn(1, false);
+        assertThat(connection.isUnresponsive()).isTrue();
+        writesIn(11, false);
+        assertThat(channel.isOpen()).isTrue();
+        writesIn(1, false);
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void theLoadBalancerPingsARestingConnectionAfter35Seconds() {
+        open(SLOT + RESTS);
+
+        assertThat(writesIn(35, true)).isZero();
+        assertThat(writesIn(1, true)).isOne();
+    }
+
+    /** Some routers drop a connection after 30 seconds of silence. */
+    @ParameterizedTest
+    @CsvSource({"0, 3", "1, 25"})
+    void aBackendPingsItsRestingConnections(int slot, int seconds) {
+        try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
+            channel.freezeTime();
+            var unused =
+                    new SpokeConnection(channel, slot, loops, NEVER, () -> null, to -> null, stream -> true, () -> {});
+            channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
+            send(Http2FrameTypes.SETTINGS, 0, "");
+            send(Http2FrameTypes.PING, 1, PING);
+            channel.releaseOutbound();
+
+            assertThat(writesIn(seconds, true)).isZero();
+            assertThat(writesIn(1, true)).isOne();
         }
     }
 

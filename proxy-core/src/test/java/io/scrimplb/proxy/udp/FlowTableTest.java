@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class FlowTableTest {
@@ -66,12 +67,21 @@ class FlowTableTest {
     @Test
     void aNewClientGetsAFlowAfterForgedSendersHaveTakenAllPlacesAndHasTimeForItsAnswer() {
         flood(1_000);
-        now += FlowTable.GRACE_NANOS;
+        now += TimeUnit.MILLISECONDS.toNanos(100);
 
         assertThat(datagram("real")).isTrue();
         flood(99);
 
         assertThat(table.inOrder()).contains("real");
+    }
+
+    @Test
+    void aNewFlowKeepsItsPlaceForATenthOfASecond() {
+        table.add("new", 0);
+        long grace = TimeUnit.MILLISECONDS.toNanos(100);
+
+        assertThat(table.victim(grace - 1)).isNull();
+        assertThat(table.victim(grace)).isEqualTo("new");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -108,5 +109,14 @@ final class RequestQueueTest {
 
         assertThat(queue.size()).isZero();
         assertThat(queue.isBusy()).isFalse();
+    }
+
+    @Test
+    void anEndpointWhoseTunnelRestartsIsExpectedBackForAMinute() {
+        long minute = TimeUnit.MINUTES.toNanos(1);
+        queue.endpointRemoved(true, minute);
+
+        assertThat(queue.expectsRestart(2 * minute - 1)).isTrue();
+        assertThat(queue.expectsRestart(2 * minute)).isFalse();
     }
 }

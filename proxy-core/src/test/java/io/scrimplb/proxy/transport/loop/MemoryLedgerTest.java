@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Who is closed when the memory budget is used up, and when. */
@@ -104,6 +105,28 @@ final class MemoryLedgerTest {
         assertThat(moving.closed || quiet.closed).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 999, false", "false, 1000, true", "true, 9999, false", "true, 10000, true"})
+    void aClientLosesFirstAConnectionThatIsIdleForASecondOrStalledForTen(boolean busy, long millis, boolean first) {
+        Holder still = new Holder(ONE, Area.BUFFERS, 1);
+        still.busy = busy;
+        Holder large = new Holder(ONE, Area.BUFFERS, 1_000_000);
+        EvictionOrder order = new EvictionOrder();
+        order.observe(still, 0);
+        long now = TimeUnit.MILLISECONDS.toNanos(millis);
+        order.observe(large, now);
+
+        assertThat(order.choose(Area.BUFFERS, 1, now)).containsExactly(first ? still : large);
+    }
+
+    @Test
+    void aShortageOfConnectionsIsRememberedForTwoSeconds() {
+        budget.reportConnectionShortage(SECOND);
+
+        assertThat(budget.lacksConnections(3 * SECOND - 1)).isTrue();
+        assertThat(budget.lacksConnections(3 * SECOND)).isFalse();
+    }
+
     @Test
     void newUnfinishedHeadsOfManyClientsGoBeforeASlowDownload() {
         Holder download = new Holder(ONE, Area.BUFFERS, 20);
@@ -189,7 +212,10 @@ final class MemoryLedgerTest {
         assertThat(loop.memory().isThrottled(ClientAddresses.clientKey(honest.channel)))
                 .isFalse();
 
-        loop.memory().audit(6 * SECOND);
+        loop.memory().audit(5 * SECOND);
+        assertThat(loop.memory().isThrottled(ClientAddresses.clientKey(greedy.channel)))
+                .isTrue();
+        loop.memory().audit(5 * SECOND + 1);
         assertThat(loop.memory().isThrottled(ClientAddresses.clientKey(greedy.channel)))
                 .isFalse();
     }

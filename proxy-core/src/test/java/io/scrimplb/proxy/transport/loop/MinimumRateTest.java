@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class MinimumRateTest {
     private static final int PER_SECOND = 100;
@@ -45,6 +47,19 @@ final class MinimumRateTest {
     void pausesAreLeftToTheIdleTimeout() {
         assertThat(tooSlowAfter(second -> second / 50 * 10_000)).isEqualTo(-1);
         assertThat(tooSlowAfter(second -> 0)).isEqualTo(-1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, true", "8, false"})
+    void onlyAPauseOfTwoSecondsIsForgiven(int silentSweeps, boolean tooSlow) {
+        long grace = TimeUnit.SECONDS.toNanos(1);
+        rate.restart();
+        for (int i = 0; i <= silentSweeps; i++) {
+            rate.isTooSlow(0, PER_SECOND, grace, i * SWEEP);
+        }
+
+        assertThat(rate.isTooSlow(1, PER_SECOND, grace, (silentSweeps + 1) * SWEEP))
+                .isEqualTo(tooSlow);
     }
 
     @Test
@@ -113,10 +128,11 @@ final class MinimumRateTest {
     }
 
     @Test
-    void aPauseOfTheProxyItselfDoesNotCount() {
+    void aPauseOfTheProxyItselfCountsAsASecondAtMost() {
+        long grace = TimeUnit.SECONDS.toNanos(1);
         rate.restart();
-        rate.isTooSlow(0, PER_SECOND, GRACE, 0);
+        rate.isTooSlow(0, PER_SECOND, grace, 0);
 
-        assertThat(rate.isTooSlow(1, PER_SECOND, GRACE, 100 * GRACE)).isFalse();
+        assertThat(rate.isTooSlow(1, PER_SECOND, grace, 100 * GRACE)).isFalse();
     }
 }

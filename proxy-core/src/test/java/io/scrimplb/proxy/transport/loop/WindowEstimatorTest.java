@@ -100,7 +100,9 @@ final class WindowEstimatorTest {
         Transfer transfer = new Transfer(1).accelerate();
         assertThat(transfer.window.bytes()).isEqualTo(WindowEstimator.MAX_BYTES);
 
-        transfer.window.sweep(transfer.line.now() + WindowEstimator.PAUSE_NANOS);
+        transfer.window.sweep(transfer.line.now() + 1_200 * SimulatedLine.MILLI);
+        assertThat(lender.lentBytes()).isPositive();
+        transfer.window.sweep(transfer.line.now() + 1_500 * SimulatedLine.MILLI);
 
         assertThat(lender.lentBytes()).isZero();
     }
