@@ -45,6 +45,7 @@ final class SeedPublisherTest {
         SeedPublisher publisher = publisher("a");
         timer.advance(Duration.ZERO);
         assertThat(addresses()).containsExactly("a");
+        assertThat(timer.next()).as("until it is read back").isBetween(Duration.ofMillis(500), Duration.ofSeconds(1));
         timer.advance(timer.next());
         for (int i = 0; i < 50; i++) {
             assertThat(timer.next()).isBetween(Duration.ofSeconds(55), Duration.ofSeconds(65));
@@ -92,9 +93,10 @@ final class SeedPublisherTest {
         store.put("{\"seeds\":[{\"address\":\"dead\",\"port\":\"1\",\"updated\":\"2026-11-21T11:59:00Z\"}]}"
                 .getBytes(UTF_8));
         publisher("a");
-        timer.advance(Duration.ofMinutes(5));
+        // The entry is a minute old, and the first push after ten periods removes it.
+        timer.advance(Duration.ofMinutes(9));
         assertThat(addresses()).containsExactly("dead", "a");
-        timer.advance(Duration.ofMinutes(6));
+        timer.advance(Duration.ofSeconds(66));
         assertThat(addresses()).containsExactly("a");
         Instant updated = store.seeds().get(0).updated();
         assertThat(updated).isAfter(timer.instant().minusSeconds(66));
@@ -134,7 +136,7 @@ final class SeedPublisherTest {
         try (log) {
             publisher = publisher("a");
             timer.advance(Duration.ofSeconds(50));
-            assertThat(store.writes).isEqualTo(1 + SeedPublisher.MAX_REPEATS);
+            assertThat(store.writes).isEqualTo(4);
             assertThat(publisher.status().lastError())
                     .hasValueSatisfying(e -> assertThat(e).contains("is missing when read back"));
             assertThat(results).endsWith(PushResult.FAILED);
@@ -152,6 +154,20 @@ final class SeedPublisherTest {
         assertThat(publisher.status().lastError()).isEmpty();
         assertThat(publisher.status().lastSuccess())
                 .hasValueSatisfying(at -> assertThat(at).isAfter(timer.instant().minusSeconds(70)));
+    }
+
+    @Test
+    void twelveConflictingAttemptsAreSpreadOverOneToFourSeconds() {
+        store.beforeWrite = () -> store.put("{}".getBytes(UTF_8));
+        Instant start = timer.instant();
+        publisher("a");
+
+        while (!results.contains(PushResult.FAILED) && results.size() < 100) {
+            timer.advance(timer.next());
+        }
+
+        assertThat(results).filteredOn(PushResult.CONFLICT::equals).hasSize(12);
+        assertThat(timer.instant()).isBetween(start.plusSeconds(1), start.plusSeconds(4));
     }
 
     @Test

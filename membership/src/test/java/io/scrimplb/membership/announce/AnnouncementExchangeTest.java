@@ -208,8 +208,8 @@ class AnnouncementExchangeTest {
         assertThat(reports()).as("nothing new").hasSize(1);
 
         exchange.received(from(WEB, TOKEN), offer(1), 5_000);
-        assertThat(exchange.nextDue()).hasValue(5_000 + ProblemReports.PAUSE_MILLIS);
-        exchange.runDue(5_000 + ProblemReports.PAUSE_MILLIS);
+        assertThat(exchange.nextDue()).hasValue(6_000);
+        exchange.runDue(6_000);
         assertThat(reports()).as("it may have been lost").containsExactly(List.of("no"), List.of("no"));
 
         exchange.report(WEB.id(), List.of(), 9_000);

@@ -29,7 +29,7 @@ class BackendTableTest {
         table.viewChanged(List.of(WEB), false, 0);
         List<Long> asked = askedUntil(30_000);
 
-        assertThat(asked.get(0)).isEqualTo(BackendTable.FIRST_MILLIS);
+        assertThat(asked.get(0)).isEqualTo(50);
         assertThat(asked.get(1) - asked.get(0)).isBetween(80L, 120L);
         assertThat(asked.get(2) - asked.get(1)).isBetween(160L, 240L);
         assertThat(asked.get(asked.size() - 1) - asked.get(asked.size() - 2)).isBetween(4_000L, 6_000L);

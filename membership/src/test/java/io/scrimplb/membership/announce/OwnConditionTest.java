@@ -6,6 +6,7 @@ import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.HostLoad;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class OwnConditionTest {
@@ -17,7 +18,16 @@ class OwnConditionTest {
 
         own.set(afterTraffic(1L << 40), 1_000);
 
-        assertThat(own.nextDue()).hasValue(OwnCondition.REPEAT_MILLIS);
+        assertThat(own.nextDue()).hasValue(10_000);
+    }
+
+    @Test
+    void anUnchangedConditionIsRepeatedEveryTenSecondsAndAfterTwentyEveryTwentyFive() {
+        OwnCondition own = new OwnCondition();
+        own.set(afterTraffic(0), 0);
+
+        assertThat(LongStream.range(0, 80_000).filter(now -> own.takeDue(now).isPresent()))
+                .containsExactly(0L, 10_000L, 20_000L, 45_000L, 70_000L);
     }
 
     private static BackendCondition afterTraffic(long bytes) {

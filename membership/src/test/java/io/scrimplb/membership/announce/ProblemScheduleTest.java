@@ -23,22 +23,32 @@ final class ProblemScheduleTest {
             Map.of(41_234, "/srv/www"),
             false);
 
-    private long sentInAnHour(long from) {
+    /** Returns the seconds at which a message is sent. */
+    private LongStream sentInAnHour(long from) {
         return LongStream.range(0, 3_600)
-                .filter(second -> schedule.takeDue(from + 1_000 * second).isPresent())
-                .count();
+                .filter(second -> schedule.takeDue(from + 1_000 * second).isPresent());
     }
 
     @Test
     void onlyAChangeIsSentAndRepeatedAFewTimes() {
         schedule.set(MemberProblems.NONE, 0);
         schedule.scheduleResend(0);
-        assertThat(sentInAnHour(0)).isZero();
+        assertThat(sentInAnHour(0)).isEmpty();
 
         schedule.set(one, 4_000_000);
-        assertThat(sentInAnHour(4_000_000)).isEqualTo(4);
+        assertThat(sentInAnHour(4_000_000)).containsExactly(0L, 2L, 10L, 70L);
         schedule.set(one, 8_000_000);
-        assertThat(sentInAnHour(8_000_000)).isZero();
+        assertThat(sentInAnHour(8_000_000)).isEmpty();
+    }
+
+    @Test
+    void aChangeWaitsForASecondAfterTheLastMessage() {
+        schedule.set(one, 0);
+        assertThat(schedule.takeDue(0)).isPresent();
+
+        schedule.set(MemberProblems.NONE, 1);
+
+        assertThat(schedule.nextDue()).hasValue(1_000);
     }
 
     @Test
