@@ -90,10 +90,10 @@ record ClusterStack(
 
         SeedDiscovery discovery =
                 new SeedDiscovery(spec.role(), seeds, network::dialResult, diagnosis, network.clock());
-        PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView);
+        PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView, System::nanoTime);
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {
-            boolean watches = failures.check(network);
+            boolean watches = failures.check(network, System.nanoTime());
             boolean searches = merger.check(failures.suspectsAny());
             return watches || searches;
         });
@@ -141,7 +141,7 @@ record ClusterStack(
             new CodedChannel(
                             new SHARED_LOOPBACK(),
                             new SHARED_LOOPBACK_PING(),
-                            new PartitionMerger(List::of, at -> false),
+                            new PartitionMerger(List::of, at -> false, System::nanoTime),
                             new FailureDetector(() -> {}),
                             new VERIFY_SUSPECT2(),
                             new NAKACK2(),

@@ -78,11 +78,11 @@ final class FailureDetector extends Protocol {
      *
      * @return whether any member is watched
      */
-    boolean check(MemberNetwork network) {
+    boolean check(MemberNetwork network, long nowNanos) {
         // A connection can break just as its member leaves the view.
         suspects.retainAll(watched);
         List<Address> silent = new ArrayList<>();
-        silences.findQuiet(watched, member -> network.isConnected(member) ? quietMillis(member) : 0, System.nanoTime())
+        silences.findQuiet(watched, member -> network.isConnected(member) ? quietMillis(member) : 0, nowNanos)
                 .forEach((member, unansweredMillis) -> {
                     if (unansweredMillis >= 2 * timeoutMillis) {
                         // After an outage, a new connection is much faster than waiting for TCP to retransmit.

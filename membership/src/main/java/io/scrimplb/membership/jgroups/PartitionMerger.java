@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -56,6 +57,7 @@ final class PartitionMerger extends Protocol {
 
     private final Supplier<? extends Collection<IpAddress>> addresses;
     private final Predicate<InetSocketAddress> leadsIntoView;
+    private final LongSupplier clock;
 
     // Guarded by this.
     private final Map<Address, View> differing = new HashMap<>();
@@ -66,15 +68,20 @@ final class PartitionMerger extends Protocol {
     private long confirmAtNanos;
 
     /**
-     * Creates the protocol. Neither argument may block.
+     * Creates the protocol. No argument may block.
      *
      * @param addresses supplies the addresses of seeds and load balancers, possibly including this member
      * @param leadsIntoView tests whether an address reaches a member of the current view, even though that member
      *     advertises a different address
+     * @param clock a time source like {@link System#nanoTime}
      */
-    PartitionMerger(Supplier<? extends Collection<IpAddress>> addresses, Predicate<InetSocketAddress> leadsIntoView) {
+    PartitionMerger(
+            Supplier<? extends Collection<IpAddress>> addresses,
+            Predicate<InetSocketAddress> leadsIntoView,
+            LongSupplier clock) {
         this.addresses = addresses;
         this.leadsIntoView = leadsIntoView;
+        this.clock = clock;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
     }
 
@@ -93,7 +100,7 @@ final class PartitionMerger extends Protocol {
         }
         view = next;
         differing.clear();
-        installedNanos = System.nanoTime();
+        installedNanos = clock.getAsLong();
         searchAtNanos = installedNanos;
         confirmAtNanos = installedNanos + SETTLE_NANOS;
     }
@@ -121,7 +128,7 @@ final class PartitionMerger extends Protocol {
         if (mine == null) {
             return false;
         }
-        long now = System.nanoTime();
+        long now = clock.getAsLong();
         List<IpAddress> outsiders = outsiders(mine);
         if (urgent || !MemberAddress.isLoadBalancer(mine.getCoord()) || now - searchAtNanos >= 0) {
             searchAtNanos = now + SEARCH_NANOS;

@@ -208,7 +208,7 @@ final class SeedDiscovery extends Discovery {
      * Returns whether it is safe to create a new cluster. Every seed must have had time to reply, and there must be no
      * sign of an existing cluster.
      */
-    private boolean mayFound(long started) {
+    boolean mayFound(long started) {
         long waited = clock.getAsLong() - started;
         for (IpAddress target : targets()) {
             DialResult.Outcome outcome = dialResult(target).outcome();

@@ -136,7 +136,8 @@ final class SeedReader implements AutoCloseable {
         }
     }
 
-    private void scheduleNext() {
+    /** Returns the pause before the next poll, without jitter, and advances the backoff. */
+    long nextPauseMillis() {
         long millis = SETTLED_MILLIS;
         if (searching.getAsBoolean()) {
             millis = searchingMillis;
@@ -144,6 +145,11 @@ final class SeedReader implements AutoCloseable {
         } else {
             searchingMillis = SEARCHING_MILLIS;
         }
+        return millis;
+    }
+
+    private void scheduleNext() {
+        long millis = nextPauseMillis();
         double jitter = 1 + JITTER * (2 * ThreadLocalRandom.current().nextDouble() - 1);
         if (next != null) {
             next.cancel(false);

@@ -14,6 +14,14 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jgroups.JChannel;
+import org.jgroups.Message;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -124,6 +132,62 @@ class JoinTest extends ClusterTest {
                 assertThat(lb.get().membership().joined()).isTrue();
             }
         }
+    }
+
+    @Test
+    void startingLoadBalancerWaitsTwoSecondsForASourceOfSeedsThatHangs() throws Exception {
+        seeds.hanging = true;
+        Node lb = open(spec(Role.LOAD_BALANCER, "lb"), null, ProtocolVersions.OWN, seeds);
+        JChannel channel = lb.membership().channel();
+        startJoining(lb);
+
+        assertEndsJustAfter(
+                Duration.ofSeconds(2), "scrimp-join", () -> channel.isConnecting() || channel.isConnected());
+
+        await().until(lb.membership()::joined);
+    }
+
+    @Test
+    void startingLoadBalancerWaitsEightSecondsToBeAdmitted() throws Exception {
+        loadBalancer("lb-1");
+        Node second = open(spec(Role.LOAD_BALANCER, "lb-2"), null, ProtocolVersions.OWN, seeds);
+        AtomicBoolean asked = new AtomicBoolean();
+        Protocol losesRequests = new Protocol() {
+            @Override
+            public Object down(Message message) {
+                asked.set(true);
+                return null;
+            }
+        };
+        second.stack().insertProtocol(losesRequests, ProtocolStack.Position.BELOW, GMS.class);
+        second.stack().<GMS>findProtocol(GMS.class).setJoinTimeout(20);
+        Thread start = startJoining(second);
+        await().untilTrue(asked);
+
+        assertEndsJustAfter(Duration.ofSeconds(8), start.getName(), () -> !start.isAlive());
+
+        assertThat(second.membership().joined()).isFalse();
+    }
+
+    private static Thread startJoining(Node node) {
+        Thread thread = new Thread(new FutureTask<>(() -> {
+            node.membership().join();
+            return null;
+        }));
+        thread.start();
+        return thread;
+    }
+
+    /** @param waiter the name of the thread that keeps the limit, which begins with its first reading of the clock */
+    private void assertEndsJustAfter(Duration limit, String waiter, BooleanSupplier ended) {
+        await().until(() -> clock.readingsBy(waiter) > 0);
+        clock.advance(limit);
+        int readings = clock.readingsBy(waiter);
+        await().until(() -> clock.readingsBy(waiter) >= readings + 3 || ended.getAsBoolean());
+        assertThat(ended.getAsBoolean()).isFalse();
+
+        clock.advance(Duration.ofMillis(1));
+        await().until(ended::getAsBoolean);
     }
 
     @Test

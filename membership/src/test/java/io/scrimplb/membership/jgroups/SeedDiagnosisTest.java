@@ -7,7 +7,10 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.DialResult;
 import io.scrimplb.membership.transport.DialResult.Outcome;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.membership.transport.StoppedClock;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,6 +61,27 @@ class SeedDiagnosisTest {
     void seedsThatWereNeverReadMayLeadToAMember() {
         assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow().message())
                 .contains("have not been read");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CONNECTION_REFUSED, 4", "NO_ANSWER, 4", "NOT_A_MEMBER, 4", "MEMBER, 15"})
+    void aSeedThatMayStillBeStartingIsReportedOnlyAfterSomeSeconds(Outcome outcome, int seconds) {
+        StoppedClock clock = new StoppedClock();
+        List<ClusterProblem> reported = new ArrayList<>();
+        var diagnosis = new SeedDiagnosis(
+                "test", Role.BACKEND, ProtocolVersions.OWN, at -> new DialResult(outcome, ""), reported::add, clock);
+        var seeds = new ResolvedSeeds(
+                true, Map.of("lb.test:9999", List.of(new IpAddress(InetAddress.getLoopbackAddress(), 1))));
+        clock.advance(Duration.ofHours(1));
+        diagnosis.searchFailed(seeds);
+
+        clock.advance(Duration.ofSeconds(seconds).minusMillis(1));
+        diagnosis.searchFailed(seeds);
+        assertThat(reported).isEmpty();
+
+        clock.advance(Duration.ofMillis(1));
+        diagnosis.searchFailed(seeds);
+        assertThat(reported).hasSize(1);
     }
 
     /** One seed, with an address for each outcome. */

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Seeds in memory, like a store to which load balancers publish. */
@@ -20,6 +21,7 @@ final class TestSeeds implements SeedProvider {
     private final List<Seed> seeds = new CopyOnWriteArrayList<>();
     volatile boolean broken;
     volatile boolean corrupt;
+    volatile boolean hanging;
     volatile boolean writable;
     volatile @Nullable Error error;
 
@@ -51,6 +53,9 @@ final class TestSeeds implements SeedProvider {
 
     @Override
     public List<Seed> seeds() throws SeedException {
+        while (hanging && !Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+        }
         if (broken) {
             throw new SeedException("the store is on fire: put it out");
         }

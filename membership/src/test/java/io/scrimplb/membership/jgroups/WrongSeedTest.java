@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** A backend whose seeds lead nowhere. */
 class WrongSeedTest extends ClusterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-    private static final Duration GRACE_PERIOD = Duration.ofNanos(SeedDiagnosis.GRACE_PERIOD_NANOS);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(4);
 
     @Test
     void eachSeedsProblemIsLoggedOnceAndTheWorkingSeedIsUsed() throws Exception {
