@@ -45,4 +45,13 @@ class AddressRangeTest {
     void whatIsNoRangeIsNotRead(String text) {
         assertThat(AddressRange.parse(text)).isEmpty();
     }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.0/8, 10.1.0.0/16, true", "10.1.0.0/16, 10.0.0.0/8, true", "10.1.0.0/16, 10.2.0.0/16, false"})
+    void rangesOverlapIfEitherContainsTheOther(String first, String second, boolean overlap) {
+        assertThat(AddressRange.parse(first)
+                        .orElseThrow()
+                        .overlaps(AddressRange.parse(second).orElseThrow()))
+                .isEqualTo(overlap);
+    }
 }

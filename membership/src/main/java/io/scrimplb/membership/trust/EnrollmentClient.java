@@ -51,11 +51,16 @@ public final class EnrollmentClient {
      * @throws IOException if no response arrives in time
      */
     public byte[] ask(InetSocketAddress address, byte[] request) throws IOException, TrustException {
+        return ask(address, request, CONNECT_MILLIS, READ_MILLIS);
+    }
+
+    byte[] ask(InetSocketAddress address, byte[] request, int connectMillis, int readMillis)
+            throws IOException, TrustException {
         // handshake() completes the TLS handshake and then verifies the server. The request is sent only after that
         // check, so an impostor sees nothing but our certificate.
         try (SSLSocket socket = TlsEngines.socket(keys, verifier.trusted(), PROTOCOL)) {
-            socket.connect(address, CONNECT_MILLIS);
-            socket.setSoTimeout(READ_MILLIS);
+            socket.connect(address, connectMillis);
+            socket.setSoTimeout(readMillis);
             handshake(socket);
             socket.getOutputStream()
                     .write(ByteBuffer.allocate(Integer.BYTES + 1 + request.length)

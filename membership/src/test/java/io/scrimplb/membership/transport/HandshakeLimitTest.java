@@ -89,9 +89,10 @@ class HandshakeLimitTest {
         HandshakeLimit<String> limit = new HandshakeLimit<>(LIMIT);
         limit.enter("honest-1", InetAddress.getByName("2001:db8:0:2::1"));
         limit.enter("honest-2", InetAddress.getByName("2001:db8:0:2::2"));
+        limit.enter("honest-3", InetAddress.getByName("2001:db8:1:1::1"));
         for (int i = 0; i < 1_000; i++) {
             assertThat(limit.enter("flood-" + i, InetAddress.getByName("2001:db8:0:1::" + Integer.toHexString(i + 1))))
-                    .isNotIn("honest-1", "honest-2");
+                    .isNotIn("honest-1", "honest-2", "honest-3");
         }
     }
 

@@ -7,11 +7,9 @@ import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.TestCredentials;
-import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.LongSupplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,13 +30,14 @@ class ProtocolDetectorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag(Part.TIMING)
     void unknownFirstByteClosesTheConnection(boolean secured) throws Exception {
         try (MemberNetwork network = network(secured)) {
             for (int first : new int[] {1, 20, 23, 'G', 'S', 0x80, 0xff}) {
                 try (RawPeer peer = RawPeer.plain(network.advertised())) {
                     peer.bytes((byte) first);
-                    assertThat(peer.closes(3_000)).as("first byte " + first).isTrue();
+                    assertThat(peer.closesPromptly(3_000))
+                            .as("first byte " + first)
+                            .isTrue();
                     assertThat(peer.next(0)).isNull();
                 }
             }
@@ -87,15 +86,14 @@ class ProtocolDetectorTest {
     }
 
     @Test
-    @Tag(Part.TIMING)
-    void handshakeOverTheByteLimitIsClosed() throws Exception {
+    void handshakeOver32KilobytesIsClosed() throws Exception {
         try (MemberNetwork network = network(true);
                 RawPeer peer = RawPeer.plain(network.advertised())) {
             // A record that never becomes complete is not seen by the TLS library.
-            byte[] record = new byte[ProtocolDetector.MAX_BYTES + 1];
+            byte[] record = new byte[32_769];
             System.arraycopy(new byte[] {21, 3, 3, -1, -1}, 0, record, 0, 5);
             peer.bytes(record);
-            assertThat(peer.closes(3_000)).isTrue();
+            assertThat(peer.closesPromptly(3_000)).isTrue();
             assertThat(network.refusedConnections()).isEqualTo(1);
         }
     }

@@ -21,13 +21,19 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import org.jgroups.Message;
 import org.jgroups.util.ByteArrayDataOutputStream;
 import org.jgroups.util.ExtendedUUID;
@@ -43,7 +49,8 @@ public final class RawPeer implements AutoCloseable {
     private final BlockingQueue<byte[]> frames = new LinkedBlockingQueue<>();
     private @Nullable ExtendedUUID address;
 
-    private RawPeer(InetSocketAddress to, @Nullable SSLEngine engine) throws IOException {
+    private RawPeer(@Nullable InetSocketAddress from, InetSocketAddress to, @Nullable SSLEngine engine)
+            throws IOException {
         try {
             channel = new Bootstrap()
                     .group(GROUP)
@@ -62,7 +69,7 @@ public final class RawPeer implements AutoCloseable {
                             made.pipeline().addLast(new Received());
                         }
                     })
-                    .connect(to)
+                    .connect(to, from)
                     .sync()
                     .channel();
         } catch (InterruptedException e) {
@@ -87,12 +94,12 @@ public final class RawPeer implements AutoCloseable {
 
     /** Connects without TLS. */
     public static RawPeer plain(InetSocketAddress to) throws IOException {
-        return new RawPeer(to, null);
+        return new RawPeer(null, to, null);
     }
 
     /** Connects with this engine. The handshake starts at once. */
     public static RawPeer tls(InetSocketAddress to, SSLEngine engine) throws IOException {
-        return new RawPeer(to, engine);
+        return new RawPeer(null, to, engine);
     }
 
     /**
@@ -104,6 +111,29 @@ public final class RawPeer implements AutoCloseable {
         return credentials == null
                 ? plain(to)
                 : tls(to, credentials.clientEngine(List.of(ControlCodec.APPLICATION_PROTOCOL)));
+    }
+
+    /** Like {@link #connect}, from the given address of this host. */
+    static RawPeer connectFrom(InetAddress from, InetSocketAddress to, Credentials credentials) throws IOException {
+        return new RawPeer(
+                new InetSocketAddress(from, 0),
+                to,
+                credentials.clientEngine(List.of(ControlCodec.APPLICATION_PROTOCOL)));
+    }
+
+    /** Creates a client that shows the certificate of one member, but trusts the servers that another one trusts. */
+    static SSLEngine engine(Credentials shown, Credentials trusting, String protocol) throws GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLSv1.3");
+        context.init(
+                new KeyManager[] {shown.engineParts().keys()},
+                new TrustManager[] {trusting.engineParts().trust()},
+                null);
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {protocol});
+        engine.setSSLParameters(parameters);
+        return engine;
     }
 
     /** Connects, introduces itself and is accepted. */

@@ -31,6 +31,10 @@ class RefusalLogTest {
                 .asString()
                 .contains("refused 1001 connections", "203.0.113.7", "the peer does not use the cluster protocol");
         assertThat(log.count()).isEqualTo(1_002);
+        assertThat(lines(() -> log.log(TimeUnit.SECONDS.toNanos(60))))
+                .singleElement()
+                .asString()
+                .contains("refused a connection", "again");
     }
 
     @Test

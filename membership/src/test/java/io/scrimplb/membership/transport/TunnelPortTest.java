@@ -34,13 +34,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who gets a tunnel through the cluster port, and to whom a backend opens one. */
 final class TunnelPortTest {
@@ -48,6 +46,7 @@ final class TunnelPortTest {
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<MemberNetwork> networks = new ArrayList<>();
     private final List<String> accepted = new CopyOnWriteArrayList<>();
+    private Channel dialled;
 
     @AfterEach
     void close() {
@@ -82,7 +81,7 @@ final class TunnelPortTest {
     /** What arrives through a tunnel, or why there is none. */
     private String dial(MemberNetwork backend, MemberNetwork to) throws Exception {
         CompletableFuture<String> got = new CompletableFuture<>();
-        new Bootstrap()
+        dialled = new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, PATIENCE_MILLIS)
@@ -110,7 +109,8 @@ final class TunnelPortTest {
                         });
                     }
                 })
-                .connect(to.advertised());
+                .connect(to.advertised())
+                .channel();
         return got.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -190,23 +190,31 @@ final class TunnelPortTest {
 
     /** A client that asks for a tunnel, trusts this cluster, and shows a certificate of the given secret. */
     private SSLEngine trustingClient(ClusterSecret shown) throws Exception {
-        SSLContext context = SSLContext.getInstance("TLSv1.3");
-        context.init(
-                new KeyManager[] {TestCredentials.of(shown).engineParts().keys()},
-                new TrustManager[] {TestCredentials.of(secret).engineParts().trust()},
-                null);
-        SSLEngine engine = context.createSSLEngine();
-        engine.setUseClientMode(true);
-        SSLParameters parameters = engine.getSSLParameters();
-        parameters.setApplicationProtocols(new String[] {TunnelTls.PROTOCOL});
-        engine.setSSLParameters(parameters);
-        return engine;
+        return RawPeer.engine(TestCredentials.of(shown), TestCredentials.of(secret), TunnelTls.PROTOCOL);
     }
 
     @Test
     void aBackendOpensNoTunnelToTheHolderOfAToken() throws Exception {
         assertThat(dial(member(Role.BACKEND, TestCredentials.of(secret)), accepting(token())))
                 .isEqualTo("refused: the peer is not a load balancer of this cluster");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void eitherEndClosesTheTunnelOfARevokedPeerAndOpensNoOther(boolean backendIsRevoked) throws Exception {
+        Credentials ofBackend = token();
+        Credentials ofLoadBalancer = TestCredentials.of(secret);
+        MemberNetwork backend = member(Role.BACKEND, ofBackend);
+        MemberNetwork loadBalancer = accepting(ofLoadBalancer);
+        assertThat(dial(backend, loadBalancer)).isEqualTo(MemberAddress.id(backend.address()));
+
+        (backendIsRevoked ? ofLoadBalancer : ofBackend).setRevocationCheck(id -> true);
+
+        await().until(() -> {
+            networks.forEach(network -> network.loop().execute(network::sweep));
+            return !dialled.isOpen();
+        });
+        assertThat(dial(backend, loadBalancer)).startsWith("refused: ");
     }
 
     @Test

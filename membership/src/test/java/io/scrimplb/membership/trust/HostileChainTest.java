@@ -87,6 +87,27 @@ class HostileChainTest {
         assertRefused(Reason.MALFORMED, key.getPrivate(), member, altered);
     }
 
+    /** An applicant shows a single certificate, which the handshake has not verified. */
+    @Test
+    void neitherAnAlteredTokenNorTheCertificateOfAMemberEnrollsAMachine() throws Exception {
+        X509Certificate altered = ForgedCertificates.altered(TOKEN.certificate(), "*.example.com", "*.another.com");
+        X509Certificate member = CertificateWriter.read(MEMBER.certify(VERIFIER.verifyToken(TOKEN.certificate())));
+
+        assertThatThrownBy(() -> VERIFIER.verifyToken(altered)).hasMessageContaining("signature");
+        assertThatThrownBy(() -> VERIFIER.verifyToken(member)).hasMessageContaining("another purpose");
+    }
+
+    @Test
+    void anApplicantMayShowAnyIssuerButNoCostlyChain() throws Exception {
+        X509Certificate own = ForgedCertificates.by(CertificateWriter.name("anybody"), key.getPrivate())
+                .forKey(key.getPublic());
+        var anyKey = new TlsEngines.AnyKey();
+
+        anyKey.checkClientTrusted(new X509Certificate[] {own}, "EC");
+        assertThatThrownBy(() -> anyKey.checkClientTrusted(new X509Certificate[] {own, own, own}, "EC"))
+                .isInstanceOf(TrustException.class);
+    }
+
     @Test
     void tokenCertificateIsNotAcceptedAsAMember() throws Exception {
         PrivateKey tokenKey = TOKEN.signer().key();

@@ -26,6 +26,17 @@ class InvitationTest {
         assertThat(read).hasToString("Invitation[masked]");
     }
 
+    /** Everything else in an invitation is known to any backend. */
+    @Test
+    void eachInvitationHasItsOwnKeyAndBelongsToItsSecret() {
+        ClusterSecret secret = ClusterSecret.generate();
+        Invitation first = Invitation.create(secret, ADDRESSES);
+
+        assertThat(Invitation.create(secret, ADDRESSES).id()).isNotEqualTo(first.id());
+        assertThat(first.wasCreatedWith(secret)).isTrue();
+        assertThat(invitation.wasCreatedWith(secret)).isFalse();
+    }
+
     @Test
     void everyCutAndEveryWrongCharacterIsNoticed() {
         String text = invitation.reveal();

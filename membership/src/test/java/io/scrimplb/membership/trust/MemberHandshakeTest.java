@@ -179,7 +179,7 @@ class MemberHandshakeTest {
     }
 
     @Test
-    void signedCertificateKeepsIdRoleAndClaimsAndDoesNotExpire() throws Exception {
+    void signedCertificateKeepsIdCredentialRoleAndClaimsAndDoesNotExpire() throws Exception {
         Credentials backend = Credentials.of(token(OLD, LATER));
         Credentials balancer = TestCredentials.of(NEW, OLD);
         VerifiedMember before =
@@ -190,6 +190,7 @@ class MemberHandshakeTest {
         VerifiedMember after =
                 balancer.proofOf(understand(backend, balancer).server().getSession());
         assertThat(after.memberId()).isEqualTo(before.memberId());
+        assertThat(after.credential()).as("what a revocation names").isEqualTo(before.credential());
         assertThat(after.grant()).isEqualTo(new Grant(Optional.of(Role.BACKEND), CLAIMS, Optional.empty()));
         understand(balancer, backend);
         understand(backend, Credentials.of(token(OLD, LATER)));
