@@ -33,9 +33,10 @@ class DefaultsCheckTest {
     private List<FileDefaults> table = List.of();
     private ApplicationDefaults local = ApplicationDefaults.BUILT_IN;
     private SharedConfig shared = SharedConfig.EMPTY;
+    private List<String> proxies = List.of();
 
     private DefaultsCheck check() {
-        return new DefaultsCheck(own, table, local, shared, List.of());
+        return new DefaultsCheck(own, table, local, shared, proxies);
     }
 
     /** Records the present settings, as every plan does, and returns whether applications are served. */
@@ -200,6 +201,10 @@ class DefaultsCheckTest {
         table = List.of(stray);
 
         assertThat(serves()).isTrue();
+        table = List.of(repaired);
+        assertThat(serves())
+                .as("while the database has no document that overrules the lost one")
+                .isFalse();
         table = List.of();
         servesWithDocument(ALLOW, 2);
         shared = shared.withStore(Store.DATABASE);
@@ -306,5 +311,20 @@ class DefaultsCheckTest {
         own = peer;
 
         assertThat(serves()).isFalse();
+    }
+
+    @Test
+    void aTrustedProxyIsLostWithItsFileButNotIfThatFileWithdrawsIt() {
+        proxies = List.of("10.0.0.1", "10.0.0.2");
+        servesWithFile("a", OPEN, 5);
+
+        proxies = List.of("10.0.0.2");
+        servesWithFile("b", OPEN, 6);
+        assertThat(check().lostProxies()).containsExactly("10.0.0.1");
+        servesWithFile("a", OPEN, 4);
+        assertThat(check().lostProxies()).containsExactly("10.0.0.1");
+
+        servesWithFile("a", OPEN, 6);
+        assertThat(check().lostProxies()).isEmpty();
     }
 }

@@ -219,8 +219,14 @@ class GuardSuccessionTest {
         assertThat(servedBy(site("\"/admin/users\", \"/administrator\"", 11))).isEqualTo("503");
         assertThat(servedBy(file("site", "a.test/", OTHER_ALLOW, 12))).isEqualTo("503");
         String forOneMethod = "{'filters': [{'allow': '::1', 'when': {'paths': '/admin', 'methods': 'POST'}}]}";
-        assertThat(servedBy(file("site", "a.test/", forOneMethod.replace('\'', '"'), 13)))
-                .isEqualTo("503");
+        String withExemption =
+                "{'filters': [{'allow': '::1', 'when': {'paths': '/admin'}, 'unless': {'methods': 'GET'}}]}";
+        String denyList = "{'filters': [{'deny': '::1', 'when': {'paths': '/admin'}}]}";
+        for (String partial : List.of(forOneMethod, withExemption, denyList)) {
+            assertThat(servedBy(file("site", "a.test/", partial.replace('\'', '"'), 13)))
+                    .as(partial)
+                    .isEqualTo("503");
+        }
     }
 
     @Test
@@ -432,5 +438,104 @@ class GuardSuccessionTest {
 
         assertThat(cluster.reopen("lb", URL).guards()).isEmpty();
         assertThat(cluster.registry.status().closedRoutes()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"one, false, 11, 503", "one, true, 10, 503", "two, true, 11, 503", "one, true, 11, admin open"})
+    void theLastWordOfAnAbsentMachineCanChangeItsOwnFiltersButNotRemoveThem(
+            String machine, boolean denies, long time, String expected) {
+        run("one", ADMIN);
+        var unaware = new TestCluster().backend(machine, file("admin", URL, denies ? DENY : OPEN, time));
+        Registry restarted = cluster.restarted();
+
+        restarted.mergeGuards(cluster.guards);
+        restarted.restore(unaware.registry.backendsToSave());
+
+        assertThat(Definitions.answer(restarted.spec(), URL)).isEqualTo(expected);
+    }
+
+    @Test
+    void anotherApplicationOfTheSameUnchangedFileDoesNotLiftTheGuard() {
+        run("one", ADMIN);
+
+        assertThat(run("one", file("renamed", URL, OPEN, 10).withOrigin(ADMIN.origin())))
+                .isEqualTo("503");
+    }
+
+    @Test
+    void deletingAnApplicationFromAFileDoesNotPassItsPathToASiteOfThatFile() {
+        run("web");
+        run("one", ADMIN, file("site", "a.test/", OPEN, 10).withOrigin(ADMIN.origin()));
+
+        assertThat(run(
+                        "one",
+                        file("site", "a.test/", OPEN, 11)
+                                .withOrigin(file("admin", URL, OPEN, 11).origin())))
+                .isEqualTo("503");
+    }
+
+    @Test
+    void stoppingAContainerDoesNotLiftTheProtectionOfItsOverride() {
+        Application admin = container("admin", URL, OPEN, 10);
+        cluster.decide("applications", "admin", ALLOW);
+        run("one", admin);
+        run("one", stopped(admin));
+
+        assertThat(run("one")).isEqualTo("503");
+    }
+
+    @Test
+    void anOverrideThatCannotBeReadLiftsNothing() {
+        cluster.decide("applications", "admin", ALLOW);
+        serveAndRemove("one", file("admin", URL, OPEN, 10));
+        long stamp = cluster.policyInForce.shared().overrideMillis("admin");
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        reader.put(
+                "applications",
+                "admin",
+                Optional.of("{\"filters\": [{\"of-a-later-release\": true}]}"),
+                new Lineage(stamp + 1, Optional.of(Set.of(stamp))));
+
+        cluster.registry.setPolicy(TestCluster.policy(reader.result().config()));
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    @Test
+    void filtersThatChangeWithoutANewTimeReplaceTheGuardAtAPeerToo() {
+        run("one", file("admin", URL, OTHER_ALLOW, 10));
+        run("one", ADMIN);
+        run("one", file("admin", URL, OTHER_ALLOW, 10));
+        var peer = new TestCluster();
+
+        cluster.guards.forEach(guard -> peer.registry.mergeGuards(List.of(guard)));
+
+        assertThat(Definitions.answer(peer.backend("two", ADMIN).registry.spec(), URL))
+                .isEqualTo("503");
+        assertThat(cluster.guards).isSortedAccordingTo(Guard.OLDEST_FIRST);
+    }
+
+    @Test
+    void ofTwoSimultaneousChangesTheOneThatKeepsTheGuardWins() {
+        serveAndRemove("one", ADMIN);
+        Guard kept = cluster.guards.get(0);
+
+        cluster.registry.mergeGuards(List.of(
+                new Guard(kept.route(), "admin", List.of(), false, false, kept.stampMillis(), kept.replacedMillis())));
+
+        assertThat(answer()).isEqualTo("503");
+    }
+
+    /** Saving such a file would make it newer than the guard, so the commands must know of it. */
+    @Test
+    void aFileThatALaterTimeWouldAdmitIsListedAsOutdated() {
+        serveAndRemove("one", ADMIN);
+
+        run("one", file("admin", URL, OPEN, 9));
+        run("two", file("same-age", URL, OTHER_ALLOW, 10), file("never-admitted", URL, OPEN, 9));
+
+        assertThat(cluster.registry.status().outdated())
+                .map(outdated -> outdated.definition().application().name())
+                .containsExactlyInAnyOrder("admin", "same-age");
     }
 }

@@ -232,7 +232,9 @@ class GuardsTest {
 
         assertThat(run("one", behindEntryPoint(OPEN, 2, 10))).isEqualTo("503");
         assertThat(run("one", behindEntryPoint(OTHER_ALLOW, 3, 10))).isEqualTo("503");
-        assertThat(run("one", behindEntryPoint(OPEN, 4, 30))).isEqualTo("admin open");
+        assertThat(run("one", behindEntryPoint(ALLOW, 4, 10))).isEqualTo("admin protected");
+        assertThat(run("one", behindEntryPoint(OPEN, 5, 15))).isEqualTo("503");
+        assertThat(run("one", behindEntryPoint(OPEN, 6, 30))).isEqualTo("admin open");
     }
 
     @Test
@@ -581,6 +583,38 @@ class GuardsTest {
         assertThat(cluster.routes()).containsExactly("8443 a.test / site", "8443 a.test /admin scrimp:closed");
     }
 
+    @Test
+    void aGuardFollowsItsRouteToAnotherDefaultPort() {
+        run("one", ADMIN);
+        run("one");
+
+        useDefaultPort(8090);
+
+        assertThat(cluster.routes()).containsExactly("8090 a.test / site", "8090 a.test /admin scrimp:closed");
+    }
+
+    @Test
+    void aGuardAlsoStaysWithTheDefaultPortOnceItsDefinitionHasNamedIt() {
+        run("one", ADMIN);
+        run("one", file("admin", URL, ALLOW, 11).withListenPort(8080));
+        run("one");
+
+        useDefaultPort(8090);
+        run("one", file("renamed", URL, OPEN, 20).withListenPort(8080));
+
+        assertThat(cluster.routes()).contains("8080 a.test /admin scrimp:closed");
+    }
+
+    private void useDefaultPort(int port) {
+        cluster.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS,
+                List.of(),
+                port,
+                ApplicationDefaults.BUILT_IN,
+                ListenerTlsPolicy.OFF,
+                Optional.empty())));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {8443, 8080})
     void aGuardStaysWithThePortThatItsDefinitionNamesWhenHttpsIsLost(int named) {
@@ -596,10 +630,12 @@ class GuardsTest {
         assertThat(cluster.routes()).contains(named + " a.test /admin scrimp:closed");
     }
 
-    @Test
-    void aLoadBalancerWithAnEmptyDiskDoesNotOverwriteTheGuardOfALaterDefinition() {
-        Application older = container("admin", URL, OTHER_ALLOW, 1);
-        run("one", container("admin", URL, ALLOW, 5));
+    @ParameterizedTest
+    @ValueSource(strings = {"", ", \"protected-paths\": [\"/admin/users\"]"})
+    void aLoadBalancerWithAnEmptyDiskDoesNotOverwriteTheGuardOfALaterDefinition(String scope) {
+        cluster.pass(Duration.ofSeconds(1));
+        Application older = container("admin", URL, "{\"allow\": \"198.51.100.0/24\"" + scope + "}", 1);
+        run("one", container("admin", URL, "{\"allow\": \"192.0.2.0/24\"" + scope + "}", 5));
         run("one", older);
         var wiped = new TestCluster();
         wiped.pass(Duration.ofHours(1));
@@ -732,5 +768,6 @@ class GuardsTest {
                 .spec();
 
         assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+        assertThat(cluster.guards.size()).isOne();
     }
 }

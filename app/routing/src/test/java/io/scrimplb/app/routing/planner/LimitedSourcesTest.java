@@ -121,6 +121,18 @@ class LimitedSourcesTest {
         assertThat(cluster.routes()).hasSize(routes);
     }
 
+    @ParameterizedTest
+    @CsvSource({"8500, 1", "5432, 0"})
+    void aLimitedBackendGetsOnlyTheUsualPortsBehindAChildToo(int port, int routes) {
+        useDefaultPolicy(Optional.empty());
+        var branch = new Branch(List.of("child"), 1, 100, Branch.State.FIT, true, "");
+
+        cluster.backend(
+                "child", file("shop", "a.test/", OPEN, 1).withListenPort(port).withBranch(branch));
+
+        assertThat(cluster.routes()).hasSize(routes);
+    }
+
     @Test
     void theDomainOfTheConsoleIsReserved() {
         useDefaultPolicy(Optional.of("console.test"));
