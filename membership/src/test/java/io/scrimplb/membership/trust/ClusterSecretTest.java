@@ -132,6 +132,11 @@ class ClusterSecretTest {
     }
 
     @Test
+    void differentSecretsAreNotEqual() {
+        assertThat(ClusterSecret.generate()).isNotEqualTo(ClusterSecret.generate());
+    }
+
+    @Test
     void toStringDoesNotShowTheSecret() throws Exception {
         assertThat(ClusterSecret.parse("correct horse battery staple", false)).hasToString("ClusterSecret[masked]");
         assertThat(ClusterSecret.generate()).hasToString("ClusterSecret[masked]");
