@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Draining: takes no new work, and finishes current work within a time limit. */
@@ -257,6 +258,49 @@ class DrainTest {
         assertEnds(drained);
     }
 
+    /** A client sends every request again that the last GOAWAY does not include. */
+    @Test
+    void aStreamThatCrossesTheFirstGoAwayIsAnsweredAndIncludedInTheLastOne() throws Exception {
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        H2Client kept = proxy.with(H2Client.connect(proxy.web()));
+        assertThat(kept.fetch("a.test", "/", "user-agent: Java-http-client/17").text())
+                .isEqualTo("done");
+        kept.answeringNothing();
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+        assertThat(kept.next(H2Frame.GOAWAY, 0).number()).isEqualTo(Integer.MAX_VALUE);
+        H2Frame ping = kept.next(H2Frame.PING, 0);
+        proxy.passTime(Duration.ZERO);
+
+        int crossing = kept.get("a.test", "/");
+        assertThat(kept.response(crossing).text()).isEqualTo("done");
+        kept.send(H2Frame.of(H2Frame.PING, H2Frame.ACK, 0, ping.payload()));
+
+        assertThat(kept.next(H2Frame.GOAWAY, 0).number()).isEqualTo(crossing);
+        kept.close();
+        assertEnds(drained);
+    }
+
+    @Test
+    void aStreamThatCrossesTheLastGoAwayIsNotForwarded() throws Exception {
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        H2Client kept = proxy.with(H2Client.connect(proxy.web()));
+        int slow = kept.get("a.test", "/slow", "user-agent: Java-http-client/17");
+        await().until(() -> endpoint.requests() == 1);
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+        kept.next(H2Frame.GOAWAY, 0);
+        assertThat(kept.next(H2Frame.GOAWAY, 0).number()).isEqualTo(slow);
+        kept.next(H2Frame.PING, 0);
+
+        kept.get("a.test", "/slow");
+        kept.stillServes();
+
+        assertThat(proxy.server().activeExchanges()).isOne();
+        answer.countDown();
+        assertThat(kept.response(slow).text()).isEqualTo("done");
+        kept.close();
+        assertEnds(drained);
+    }
+
     @Test
     void aBrowserIsAskedToLeaveAfterAWhileEvenIfItGetsNoResponse() throws Exception {
         proxy.drainGracePeriod(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
@@ -286,6 +330,52 @@ class DrainTest {
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(500));
         answer.countDown();
+    }
+
+    @Test
+    void aStopFirstWaitsForTheRequestsInFlightButNotForLaterOnes() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient early = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 2");
+        await().until(() -> proxy.server().activeExchanges() == 1);
+
+        assertThat(proxy.server().awaitRequestsInFlight(Duration.ZERO)).isFalse();
+
+        slowRequest();
+        assertThat(early.send("hi").response().text()).isEqualTo("done");
+        assertThat(proxy.server().awaitRequestsInFlight(PROMPTLY)).isTrue();
+        answer.countDown();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GET, true", "POST, false"})
+    void aStopGivesUpALateRequestOnlyIfTheClientMayRepeatIt(String method, boolean mayEnd) throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        assertThat(proxy.server().awaitRequestsInFlight(Duration.ZERO)).isTrue();
+        proxy.client().head(method + " /slow HTTP/1.1", "Host: a.test", "Content-Length: 0");
+        await().until(() -> endpoint.requests() == 1);
+
+        assertThat(proxy.server().drainRequests(Duration.ZERO, Duration.ZERO)).isEqualTo(mayEnd);
+        answer.countDown();
+    }
+
+    @Test
+    void aStopWaitsBeyondItsGracePeriodForALateRequestThatIsNotSafeToRepeat() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        InetSocketAddress address = proxy.web();
+        assertThat(proxy.server().awaitRequestsInFlight(Duration.ZERO)).isTrue();
+        RawClient late = proxy.client().head("POST /slow HTTP/1.1", "Host: a.test", "Content-Length: 0");
+        await().until(() -> endpoint.requests() == 1);
+
+        CompletableFuture<Boolean> drained =
+                CompletableFuture.supplyAsync(() -> proxy.server().drainRequests(Duration.ZERO, NEVER));
+
+        awaitRefused(address);
+        await().until(() -> proxy.server().boundListeners().isEmpty());
+        proxy.passTime(Duration.ZERO);
+        assertThat(drained).isNotDone();
+        answer.countDown();
+        assertThat(late.response().text()).isEqualTo("done");
+        assertEnds(drained);
     }
 
     @Test

@@ -143,7 +143,7 @@ class RetryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"POST", "PATCH", "LOCK", "propfind"})
+    @ValueSource(strings = {"POST", "PATCH", "LOCK", "propfind", "AN-UNKNOWN-COMMAND"})
     void aRequestThatMayHaveHadAnEffectIsNotSentAgain(String method) throws Exception {
         ResettingEndpoint resetting = proxy.with(ResettingEndpoint.start());
         ResettingEndpoint other = proxy.with(ResettingEndpoint.start());
