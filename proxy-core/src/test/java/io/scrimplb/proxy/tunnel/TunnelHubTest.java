@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +13,8 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
@@ -31,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +85,70 @@ final class TunnelHubTest {
 
         // Sooner than they count as dead.
         await().atMost(Duration.ofSeconds(12)).until(() -> tunnel.connections() <= HubTunnel.MAX_CONNECTIONS);
+    }
+
+    @Test
+    void anEarlyConnectionDoesNotGetTheAddressOfAnotherBackend() {
+        InetAddress foreign = TunnelAddress.of(2);
+        tunnel.startBackend();
+        await().until(() -> tunnel.made() > 0);
+        awaitHub();
+
+        hub.bind("another", foreign);
+        tunnel.bind();
+
+        await().until(() -> tunnel.ready() == TunnelConnection.SLOTS);
+        assertThat(hub.isOpen(foreign)).isFalse();
+    }
+
+    @Test
+    void aBackendThatIsRemovedLosesItsTunnel() {
+        tunnel.bind();
+        tunnel.startBackend();
+        tunnel.awaitOpen();
+
+        hub.unbind("backend");
+
+        await().until(() -> !hub.isOpen(TestTunnel.HOST));
+    }
+
+    @Test
+    void aBackendThatGetsAnotherAddressNoLongerServesItsOldOne() {
+        tunnel.bind();
+        tunnel.startBackend();
+        tunnel.awaitOpen();
+
+        hub.bind("backend", TunnelAddress.of(2));
+
+        await().until(() -> !hub.isOpen(TestTunnel.HOST));
+    }
+
+    @Test
+    void aStreamNamesTheHostAndPortOfItsEndpointAndCannotReachAnAdminAddress() throws Exception {
+        List<TunnelTarget> asked = new CopyOnWriteArrayList<>();
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        try (EventLoops loops = EventLoops.single(SocketApi.NIO);
+                HttpEndpoint admin = HttpEndpoint.named("admin")) {
+            tunnel.bind();
+            tunnel.startBackend(target -> {
+                        asked.add(target);
+                        return new Destination.Sockets(List.of(admin.address()));
+                    })
+                    .refuseEndpoints(admin.address()::equals);
+            tunnel.awaitOpen();
+            loops.dialer().use(hub);
+
+            Dial dial = new Dial(new InetSocketAddress(TunnelAddress.behind(TestTunnel.HOST, 7), 80), NEVER, null);
+            loops.dialer().connect(loops.loops().get(0), dial, new ChannelInboundHandlerAdapter(), failure::complete);
+
+            assertThat(failure).succeedsWithin(PATIENCE);
+            assertThat(asked).containsExactly(new TunnelTarget(7, 80));
+            assertThat(admin.connections()).isZero();
+        }
+    }
+
+    private void awaitHub() {
+        CompletableFuture.runAsync(() -> {}, hub.thread()).join();
     }
 
     @Test
