@@ -12,8 +12,8 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
  */
 final class AbuseGuard {
     /**
-     * The allowed burst of stream resets that the peer provokes (MadeYouReset, CVE-2025-8671) or sends for closed streams.
-     * Each successful stream earns the peer one more. For resets of open streams, see {@link Cancellations}.
+     * The allowed burst of stream resets that the peer provokes (MadeYouReset, CVE-2025-8671). Each successful stream
+     * earns the peer one more. For the resets that a client sends, see {@link Cancellations}.
      */
     static final int RESETS = 200;
 
@@ -73,7 +73,8 @@ final class AbuseGuard {
                 }
             }
             case Http2FrameTypes.HEADERS, Http2FrameTypes.RST_STREAM -> {
-                // Do not count these frames. HEADERS frames do useful work, and stream resets have a separate budget.
+                // Do not count these frames. HEADERS frames do useful work, and Cancellations limits the resets of
+                // open streams. A reset of a closed stream is ignored and gets no answer.
             }
             case Http2FrameTypes.SETTINGS -> countUseless(SETTINGS_COST, nowNanos);
             default -> countUseless(1, nowNanos);

@@ -279,10 +279,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     @Override
-    void resetByPeer(@Nullable H2ClientStream stream, long errorCode) throws Http2Exception {
-        if (stream == null) {
-            codec().guard().reset(h2().loop().now());
-        } else {
+    void resetByPeer(@Nullable H2ClientStream stream, long errorCode) {
+        if (stream != null) {
             // A browser sends control frames for each request, also for one that it cancels.
             codec().guard().forwarded();
             stream.resetByClient();

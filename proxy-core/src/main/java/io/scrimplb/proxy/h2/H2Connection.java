@@ -82,7 +82,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     abstract void onHeaders(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception;
 
     /** Handles RST_STREAM. {@code stream} is null if the stream is no longer known. */
-    abstract void resetByPeer(@Nullable S stream, long errorCode) throws Http2Exception;
+    abstract void resetByPeer(@Nullable S stream, long errorCode);
 
     /** Handles a SETTINGS frame, which is the first frame that every peer sends. */
     abstract void onSettings();
@@ -154,7 +154,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         }
 
         @Override
-        public void onRstStreamRead(ChannelHandlerContext context, int streamId, long errorCode) throws Http2Exception {
+        public void onRstStreamRead(ChannelHandlerContext context, int streamId, long errorCode) {
             resetByPeer(streams().of(streamId), errorCode);
         }
 
