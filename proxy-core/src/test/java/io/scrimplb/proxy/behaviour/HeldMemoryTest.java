@@ -217,4 +217,27 @@ class HeldMemoryTest {
         assertThat(response.value("x-scrimp-error")).isEqualTo("memory-limit");
         await().until(() -> proxy.server().activeExchanges() == 1);
     }
+
+    @Test
+    void aClientThatHasUsedUpTheMemoryGetsOnlySixStreams() throws IOException {
+        StallingEndpoint endpoint = proxy.with(StallingEndpoint.withoutAnswer());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client first = proxy.with(H2Client.connect(proxy.web()));
+        int evicted = first.get("a.test", "/");
+        await().until(() -> endpoint.requests() == 1);
+        MemoryBudget budget = proxy.server().memory();
+        budget.reserveHeap(budget.limit(Area.HEAP) - 1_000);
+        assertThat(first.response(evicted).status()).isEqualTo(503);
+        budget.reserveHeap(0);
+        // The audit that has ended the request may still be running.
+        proxy.passTime(Duration.ZERO);
+
+        H2Client again = proxy.with(H2Client.connect(proxy.web()));
+        for (int i = 0; i < 6; i++) {
+            again.get("a.test", "/");
+        }
+
+        assertThat(again.fetch("a.test", "/").reset()).isEqualTo(H2Frame.REFUSED_STREAM);
+        await().until(() -> endpoint.requests() == 1 + 6);
+    }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +12,7 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.Hpack;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -181,6 +183,40 @@ class Http2AbuseTest {
                     }
                 })
                 .isInstanceOfAny(EOFException.class, SocketException.class);
+    }
+
+    @Test
+    void answeredRequestsCannotBeSavedUpForRapidReset() throws Exception {
+        AtomicInteger begun = new AtomicInteger();
+        RequestFilter counts = request -> {
+            begun.incrementAndGet();
+            return null;
+        };
+        for (int i = 0; i < 200; i++) {
+            assertThat(attacker.fetch("a.test", "/").text()).isEqualTo("fine");
+        }
+        // The requests wait in a queue, which saves the test their connections.
+        proxy.swap(SpecBuilder.webTo().queue(new QueueSpec(1, 10, NEVER)).filters(counts));
+
+        for (int i = 0; i < 400; i++) {
+            attacker.send(H2Frame.reset(attacker.get("a.test", "/"), H2Frame.CANCEL));
+        }
+        attacker.stillServes();
+
+        assertThat(begun).hasValueBetween(2 * 128, 2 * 128 + 2);
+        proxy.swap(SpecBuilder.webTo(endpoint.address()));
+    }
+
+    @Test
+    void aFloodOfStreamsBeyondTheLimitEndsTheConnection() throws Exception {
+        proxy.swap(SpecBuilder.webTo().queue(new QueueSpec(1, 128, NEVER)));
+        boolean taken = true;
+        for (int i = 0; i < FLOOD && taken; i++) {
+            taken = attacker.sendAsFarAsTaken(H2Frame.headers(attacker.newStream(), true, get("/")));
+        }
+
+        assertThat(attacker.ended()).isIn(H2Frame.ENHANCE_YOUR_CALM, -1);
+        proxy.swap(SpecBuilder.webTo(endpoint.address()));
     }
 
     @Test

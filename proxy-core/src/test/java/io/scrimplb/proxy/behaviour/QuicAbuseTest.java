@@ -12,6 +12,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.handler.codec.http3.DefaultHttp3Headers;
 import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
+import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamResetException;
 import io.netty.handler.codec.quic.QuicStreamType;
@@ -26,6 +27,9 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -166,6 +170,53 @@ final class QuicAbuseTest {
         assertThat(isAskedForProof(firstByteOfHello)).isTrue();
         proxy.stepOverLimit();
         assertThat(isAskedForProof(firstByteOfHello)).isFalse();
+    }
+
+    @Test
+    void oneStrangersUnfinishedHandshakesLeaveRoomForOthers() throws Exception {
+        leaveHeapForHandshakes(16);
+
+        for (int i = 0; i < 12; i++) {
+            beginHandshake("127.0.0.9");
+        }
+
+        assertThat(client(proxy.address(SECURE)).get(HOST, "/").status()).isEqualTo(200);
+        assertThat(counters().dropped(DropReason.LIMIT)).isPositive();
+    }
+
+    @Test
+    void unfinishedHandshakesOfManyStrangersAreEndedBeyondAThirdOfTheMemory() throws Exception {
+        leaveHeapForHandshakes(16);
+
+        for (int i = 0; i < 7; i++) {
+            beginHandshake("127.0.0." + (10 + i));
+        }
+
+        await().until(() -> counters().handshakes(HandshakeResult.CROWDED_OUT) == 2);
+    }
+
+    private void leaveHeapForHandshakes(int count) {
+        MemoryBudget budget = proxy.server().memory();
+        budget.reserveHeap(budget.limit(Area.HEAP) - (long) count * (Footprint.QUIC + Footprint.QUIC_HANDSHAKE));
+    }
+
+    private void beginHandshake(String from) throws Exception {
+        // CRYPTO with the first byte of a ClientHello, and padding.
+        byte[] frames = Arrays.copyOf(new byte[] {6, 0, 1, 1}, FirstPackets.FRAME_BYTES);
+        send(proxy.with(new DatagramSocket(new InetSocketAddress(from, 0))), new FirstPackets().next(frames));
+    }
+
+    /** Anybody who has seen early data could send it again, and with it a request that is not safe to repeat. */
+    @Test
+    void aReturningClientIsNotOfferedEarlyData() throws Exception {
+        QuicSslContext sessions = QuicPeer.tls().earlyData(true).build();
+
+        for (int visit = 0; visit < 2; visit++) {
+            QuicPeer client = proxy.with(new QuicPeer(proxy.address(SECURE), HOST, sessions));
+
+            assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+            assertThat(client.hadEarlyData()).isFalse();
+        }
     }
 
     @Test

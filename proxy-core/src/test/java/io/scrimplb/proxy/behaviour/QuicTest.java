@@ -751,6 +751,32 @@ final class QuicTest {
         assertThat(client.goAways().get(1)).isEqualTo(4);
     }
 
+    /** The client sends such a request again on its next connection. */
+    @Test
+    void aRequestThatCrossesTheLastGoAwayIsRejected() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+        QuicPeer.Call call = client.get(HOST, "/wait");
+        awaitActive(1);
+        CompletableFuture<Boolean> stopped =
+                CompletableFuture.supplyAsync(() -> proxy.server().drain(NEVER, true));
+        proxy.advanceUntil(() -> client.goAways().size() == 2);
+
+        // Netty's codec would not send a request after a GOAWAY.
+        QuicPeer.Call crossing = client.openWithIncompleteHead();
+
+        assertThatThrownBy(crossing::body)
+                .cause()
+                .isInstanceOfSatisfying(
+                        QuicStreamResetException.class,
+                        reset -> assertThat(reset.applicationProtocolCode())
+                                .isEqualTo(Http3ErrorCode.H3_REQUEST_REJECTED.code()));
+        release.complete(null);
+        assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        proxy.runClock();
+        assertThat(stopped.get()).isTrue();
+    }
+
     @Test
     void anIdleConnectionAndAnIncompleteHeadEnd() throws Exception {
         proxy.start(spec().clientIdle(Duration.ofHours(1)));
@@ -849,6 +875,17 @@ final class QuicTest {
 
         assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
         second.awaitClosedByProxy();
+    }
+
+    @Test
+    void theLimitForAllClientsHolds() throws Exception {
+        proxy.start(spec().limits(32 * 1024, 100, 1));
+        client().get(HOST, "/").body();
+
+        client();
+
+        await().until(() -> counters().dropped(DropReason.LIMIT) > 0);
+        assertThat(counters().handshakes(HandshakeResult.OK)).isOne();
     }
 
     @Test

@@ -43,6 +43,17 @@ final class RateLimitTest {
     }
 
     @Test
+    void aHeaderWithTheBytesOfAnAddressDoesNotUseUpTheLimitOfThatAddress() {
+        RateLimit limit = shared(10, HOUR, 10);
+        InetAddress victim = InetAddress.getLoopbackAddress();
+        byte[] header = victim.getAddress();
+
+        assertThat(passing(limit, limit.client(header, 0, header.length))).isEqualTo(10);
+
+        assertThat(passing(limit, limit.client(victim))).isEqualTo(10);
+    }
+
+    @Test
     void whatHasPassedElsewhereCountsForThatClientAndOnlyWhatPassesHereIsReported() {
         RateLimit limit = shared(10, HOUR, 10);
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class TokenBucketsTest {
     private static final long START = -5;
@@ -48,6 +50,23 @@ final class TokenBucketsTest {
         taken(1, 0, BURST);
 
         assertThat(taken(1, 1000 * INTERVAL, 10)).isEqualTo(BURST);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void newcomersDoNotDisplaceAClientOverItsLimitFromAnySlot(int earlierClients) {
+        // Multiples of the table's size share their slots.
+        long greedy = 100L * CLIENTS;
+        for (int i = 1; i <= earlierClients; i++) {
+            take((long) i * CLIENTS, 0);
+        }
+        taken(greedy, 0, BURST);
+
+        for (int i = 10; i < 20; i++) {
+            take((long) i * CLIENTS, 0);
+        }
+
+        assertThat(take(greedy, 0)).isPositive();
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,50 @@ class AbuseGuardTest {
                     }
                 })
                 .hasMessageContaining("useless frames");
+    }
+
+    @Test
+    void usefulWorkCannotBeSavedUpForALargerFlood() {
+        for (int i = 0; i < 10_000; i++) {
+            guard.forwarded();
+            guard.sent(100_000);
+            guard.served();
+        }
+
+        assertThat(tolerated(() -> ping(1))).isEqualTo(1_000);
+        assertThat(tolerated(() -> guard.reset(0))).isEqualTo(200);
+    }
+
+    @Test
+    void aDownloadEarnsOneFrameForEvery128Bytes() throws Http2Exception {
+        ping(1_000);
+
+        guard.sent(10 * 128);
+
+        assertThat(tolerated(() -> ping(1))).isEqualTo(10);
+    }
+
+    @Test
+    void aCompletedStreamEarnsOneReset() throws Http2Exception {
+        for (int i = 0; i < 200; i++) {
+            guard.reset(0);
+        }
+
+        guard.served();
+
+        assertThat(tolerated(() -> guard.reset(0))).isOne();
+    }
+
+    @Test
+    void aSettingsFrameCostsAsMuchAsTenPings() {
+        assertThat(tolerated(() -> guard.countFrame(0, Http2FrameTypes.SETTINGS, 0, 0)))
+                .isEqualTo(100);
+    }
+
+    @Test
+    void aDataFrameWithTheLargestPaddingIsStillEmpty() {
+        assertThat(tolerated(() -> guard.countFrame(256, Http2FrameTypes.DATA, Http2Flags.PADDED, 0)))
+                .isEqualTo(1_000);
     }
 
     /** Returns how many of 10,000 frames the guard tolerates. */

@@ -96,6 +96,21 @@ final class H2ClientConnectionTest {
         assertThat(isRead()).isTrue();
     }
 
+    /** Its PING frames and requests would pile up answers. */
+    @Test
+    void aClientThatLeavesMuchOutputUnreadIsNotRead() {
+        channel.write(Unpooled.wrappedBuffer(new byte[128 * 1024]));
+        connection.holdInput(0);
+        assertThat(isRead()).as("with ordinary buffering").isTrue();
+
+        channel.write(Unpooled.wrappedBuffer(new byte[256 * 1024]));
+        connection.holdInput(0);
+        assertThat(isRead()).as("with more").isFalse();
+
+        channel.flush();
+        assertThat(isRead()).as("when it has taken the output").isTrue();
+    }
+
     @Test
     void aDownloadMovesAlthoughTheSameAmountWaitsAgain() {
         connection.hold(1000);

@@ -12,6 +12,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -34,6 +35,7 @@ import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
+import io.netty.handler.codec.quic.SslEarlyDataReadyEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.ByteArrayOutputStream;
@@ -54,14 +56,15 @@ public final class QuicPeer implements AutoCloseable {
     private final List<Long> goAways = new CopyOnWriteArrayList<>();
     private final Channel socket;
     private final Future<QuicChannel> connecting;
+    private volatile boolean earlyData;
 
     /** Begins to connect. */
     public QuicPeer(InetSocketAddress proxy, String host, String... groups) throws InterruptedException {
-        QuicSslContextBuilder tls = QuicSslContextBuilder.forClient()
-                .trustManager(TestAuthority.SHARED.certificate())
-                .endpointIdentificationAlgorithm(null)
-                .applicationProtocols("h3");
-        QuicSslContext context = (groups.length == 0 ? tls : tls.option(BoringSSLContextOption.GROUPS, groups)).build();
+        this(proxy, host, (groups.length == 0 ? tls() : tls().option(BoringSSLContextOption.GROUPS, groups)).build());
+    }
+
+    /** Begins to connect, and resumes a session if {@code context} has one. */
+    public QuicPeer(InetSocketAddress proxy, String host, QuicSslContext context) throws InterruptedException {
         socket = new Bootstrap()
                 .group(loop)
                 .channel(NioDatagramChannel.class)
@@ -83,11 +86,38 @@ public final class QuicPeer implements AutoCloseable {
                 ReferenceCountUtil.release(frame);
             }
         };
+        ChannelHandler events = new ChannelInboundHandlerAdapter() {
+            @Override
+            public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+                earlyData |= event instanceof SslEarlyDataReadyEvent;
+                ctx.fireUserEventTriggered(event);
+            }
+        };
         connecting = QuicChannel.newBootstrap(socket)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(NEVER.toMillis()))
-                .handler(new Http3ClientConnectionHandler(control, null, null, null, true))
+                .handler(new ChannelInitializer<QuicChannel>() {
+                    @Override
+                    protected void initChannel(QuicChannel connection) {
+                        connection
+                                .pipeline()
+                                .addLast(events, new Http3ClientConnectionHandler(control, null, null, null, true));
+                    }
+                })
                 .remoteAddress(proxy)
                 .connect();
+    }
+
+    /** The TLS settings of a client that trusts the tests' CA. */
+    public static QuicSslContextBuilder tls() {
+        return QuicSslContextBuilder.forClient()
+                .trustManager(TestAuthority.SHARED.certificate())
+                .endpointIdentificationAlgorithm(null)
+                .applicationProtocols("h3");
+    }
+
+    /** Whether the client was allowed to send requests before the end of the handshake. */
+    public boolean hadEarlyData() {
+        return earlyData;
     }
 
     /** Waits until the proxy has closed the connection. Fails if the connection ends by QUIC's idle timeout instead. */

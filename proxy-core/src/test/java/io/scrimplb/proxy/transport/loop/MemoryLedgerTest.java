@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.transport.DetachedLoop;
@@ -63,6 +64,35 @@ final class MemoryLedgerTest {
 
         assertThat(honest.closed).isFalse();
         assertThat(budget.used(area)).isEqualTo(90);
+    }
+
+    @Test
+    void aClientThatHoldsOverAQuarterLosesARequestBeforeOthersLoseIdleConnections() {
+        List<Holder> idle = IntStream.range(0, 7)
+                .mapToObj(i -> new Holder("198.51.100." + i, Area.HEAP, 10))
+                .toList();
+        idle.forEach(holder -> holder.busy = false);
+        Holder dominant = new Holder(ONE, Area.HEAP, 35);
+
+        loop.memory().audit(0);
+
+        assertThat(dominant.closed).isTrue();
+        assertThat(idle).noneMatch(holder -> holder.closed);
+    }
+
+    @Test
+    void theLargestOfManyClientsLoseUntilTheyHoldNoMoreThanTheOthers() {
+        List<Holder> small = IntStream.range(0, 34)
+                .mapToObj(i -> new Holder("198.51.100." + i, Area.HEAP, 2))
+                .toList();
+        List<Holder> one = holders(24, ONE, Area.HEAP, 1);
+        List<Holder> other = holders(18, OTHER, Area.HEAP, 1);
+
+        loop.memory().audit(0);
+
+        assertThat(small).noneMatch(holder -> holder.closed);
+        assertThat(one).filteredOn(holder -> holder.closed).hasSize(11);
+        assertThat(other).filteredOn(holder -> holder.closed).hasSize(5);
     }
 
     @Test
@@ -163,6 +193,56 @@ final class MemoryLedgerTest {
             loop.memory().enforce();
 
             assertThat((i - budget.evicted()) * 5).isLessThanOrEqualTo(105);
+        }
+    }
+
+    @Test
+    void aBurstOfBuffersIsStoppedWithoutASweep() {
+        Holder greedy = new Holder(ONE, Area.BUFFERS, 200);
+        ByteBuf buffer = TightAllocator.INSTANCE.directBuffer(1 << 20);
+
+        loop.memory().enforce();
+
+        buffer.release();
+        assertThat(greedy.closed).isTrue();
+    }
+
+    @Test
+    void aBurstIntoANativeLibraryIsStoppedWithoutASweep() {
+        Holder greedy = new Holder(ONE, Area.BUFFERS, 200);
+
+        loop.memory().passedToLibrary(30);
+        loop.memory().enforce();
+
+        assertThat(greedy.closed).isTrue();
+    }
+
+    @Test
+    void lessIsBufferedForEachClientOnlyWhileBuffersAreScarce() {
+        Holder slow = new Holder(ONE, Area.BUFFERS, 41);
+
+        loop.memory().audit(0);
+        assertThat(loop.memory().isScarce()).isTrue();
+        assertThat(slow.channel.config().getWriteBufferHighWaterMark()).isEqualTo(1024);
+
+        slow.bytes = 40;
+        loop.memory().audit(0);
+        assertThat(loop.memory().isScarce()).isFalse();
+        assertThat(slow.channel.config().getWriteBufferHighWaterMark()).isEqualTo(MemoryLedger.WATER_MARK.high());
+    }
+
+    /** Other tests may still hold buffers, so the amounts are far from the limits. */
+    @Test
+    void buffersBeyondTheirLimitAreNoticedBetweenTwoAudits() {
+        MemoryLedger ample = DetachedLoop.withBuffers(Long.MAX_VALUE / 2).memory();
+        ByteBuf buffer = TightAllocator.INSTANCE.directBuffer(4096);
+        try {
+            assertThat(loop.memory().areBuffersFull()).isTrue();
+            assertThat(loop.memory().areBuffersOverdrawn()).isTrue();
+            assertThat(ample.areBuffersFull()).isFalse();
+            assertThat(ample.areBuffersOverdrawn()).isFalse();
+        } finally {
+            buffer.release();
         }
     }
 
