@@ -66,7 +66,11 @@ class BanTest {
         assertThat(open.closedWithin(PATIENCE)).isTrue();
         assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
         proxy.server().ban(null, 0);
-        assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(200);
+        RawClient later = proxy.client();
+        assertThat(later.get("a.test", "/").status()).isEqualTo(200);
+
+        ban(LOOPBACK);
+        assertThat(later.closedWithin(PATIENCE)).as("closed by the next ban").isTrue();
     }
 
     @Test

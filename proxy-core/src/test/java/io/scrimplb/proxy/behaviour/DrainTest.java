@@ -379,6 +379,15 @@ class DrainTest {
     }
 
     @Test
+    void aDrainIsNotOverWhileAKeptConnectionMayStillBringARequest() throws Exception {
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(200);
+        proxy.awaitNothingInFlight();
+
+        assertThat(proxy.server().drain(Duration.ZERO, false)).isFalse();
+    }
+
+    @Test
     void aTcpSessionMayEndInItsOwnTime() throws Exception {
         TcpEchoEndpoint echo = proxy.with(new TcpEchoEndpoint());
         proxy.start(SpecBuilder.tcpTo(echo.address()));

@@ -204,6 +204,11 @@ class Http2AbuseTest {
         attacker.stillServes();
 
         assertThat(begun).hasValueBetween(2 * 128, 2 * 128 + 2);
+        H2Client fresh = proxy.with(H2Client.connect(proxy.web()));
+        begun.set(0);
+        fresh.get("a.test", "/");
+        fresh.stillServes();
+        assertThat(begun).as("requests begun on a new connection").hasValue(0);
         proxy.swap(SpecBuilder.webTo(endpoint.address()));
     }
 

@@ -240,14 +240,52 @@ final class SentOnceTest {
         assertOutcome(client, POST, Again.NONE, LATE);
     }
 
-    /** The proxy keeps only the start of a large body, and must not send that as the whole request. */
+    /** The late response of an endpoint that was given up could otherwise reach another client. */
     @Test
-    void aRepeatableRequestWhoseBodyIsNoLongerKeptIsNotSentAgain() throws IOException {
-        Request large = new Request("PUT", "x".repeat(300_000), false);
+    void theRetryTimeoutClosesEachConnectionThatItGivesUpAndStopsAtTheThirdEndpoint() throws IOException {
+        policy = policy(Optional.of(LIMIT), EndpointPolicy.Reuse.ALWAYS);
+        failingArrivals = Integer.MAX_VALUE;
+        AtomicInteger closed = new AtomicInteger();
+        HttpEndpoint.Handler event = exchange -> closed.addAndGet(exchange.connectionEnded() ? 1 : 0);
+        List<EndpointSpec> endpoints = Stream.generate(() -> http1(Link.NEW_CONNECTION, event))
+                .limit(4)
+                .toList();
+        send(GET, Link.NEW_CONNECTION, endpoints);
+
+        for (int sent = 1; sent <= 3; sent++) {
+            int expected = sent;
+            await().until(() -> arrivals.size() == expected && closed.get() == expected - 1);
+            proxy.passTime(LIMIT.plusSeconds(1));
+        }
+
+        assertThat(proxy.server().activeExchanges()).isOne();
+        assertThat(proxy.server().traffic().endpoints())
+                .filteredOn(endpoint -> endpoint.begun() > 0)
+                .hasSize(3);
+    }
+
+    /** The proxy keeps only the start of a large body, and must not send that as the whole request. */
+    @ParameterizedTest
+    @CsvSource({"16384, REPEATABLE", "16385, NONE"})
+    void aRepeatableRequestIsSentAgainOnlyIfItsWholeBodyIsKept(int bytes, Again again) throws IOException {
+        Request put = new Request("PUT", "x".repeat(bytes), true);
         HttpEndpoint.Handler reset = EndpointExchange::reset;
         List<EndpointSpec> endpoints = List.of(http1(Link.NEW_CONNECTION, reset), http1(Link.NEW_CONNECTION, reset));
+        proxy.start(spec(Link.NEW_CONNECTION, endpoints));
+        RawClient client =
+                proxy.client().head("PUT " + TARGET + " HTTP/1.1", "Host: a.test", "Content-Length: " + bytes);
+        // What arrives together with the head is always kept.
+        proxy.advanceUntilForwarded();
 
-        assertOutcome(send(large, Link.NEW_CONNECTION, endpoints), large, Again.NONE, 502);
+        assertOutcome(client.send(put.body()), put, again, 502);
+    }
+
+    @Test
+    void aGrpcCallThatAnEndpointRefusesIsSentAgain() throws IOException {
+        proxy.start(spec(Link.HTTP2, List.of(http2(reset(H2Frame.REFUSED_STREAM)))));
+
+        assertThat(grpcCall().status()).isEqualTo(OK);
+        assertThat(arrivals).containsExactly("POST hello", "POST hello");
     }
 
     /** REFUSED_STREAM would make the client repeat the request. */
@@ -256,13 +294,15 @@ final class SentOnceTest {
     void aGrpcClientIsNotToldThatAProcessedRequestWasRefused(int code, boolean afterInterim) throws IOException {
         H2Endpoint.Handler event = afterInterim ? afterInterim(reset(code)) : reset(code);
         proxy.start(spec(Link.HTTP2, List.of(http2(event), http2(event))));
-        H2Client client = proxy.with(H2Client.connect(proxy.web()));
 
-        int stream = client.begin("POST", "a.test", TARGET, "content-type: application/grpc");
-        client.send(H2Frame.data(stream, true, "hello"));
-
-        assertThat(client.response(stream).reset()).isEqualTo(H2Frame.INTERNAL_ERROR);
+        assertThat(grpcCall().reset()).isEqualTo(H2Frame.INTERNAL_ERROR);
         assertThat(arrivals).containsExactly("POST hello");
+    }
+
+    private H2Client.Response grpcCall() throws IOException {
+        H2Client client = proxy.with(H2Client.connect(proxy.web()));
+        int stream = client.begin("POST", "a.test", TARGET, "content-type: application/grpc");
+        return client.send(H2Frame.data(stream, true, "hello")).response(stream);
     }
 
     /** The client would repeat a request that the GOAWAY does not include. */
@@ -288,6 +328,13 @@ final class SentOnceTest {
             assertOutcome(send(request, Link.BEHIND_CHILD, List.of(broken, working)), request, Again.NONE, OK);
             assertOutcome(send(request, Link.BEHIND_CHILD, List.of(working, broken)), request, Again.NONE, OK);
         }
+    }
+
+    @Test
+    void aRequestWaitsForAnOnlyChildThatExpectsAnEndpointSoon() throws IOException {
+        List<EndpointSpec> child = List.of(http1(Link.AS_CHILD, decline(503, "for-now")));
+
+        assertOutcome(send(POST, Link.AS_CHILD, child), POST, Again.ALL, OK);
     }
 
     /** The request itself may be what crashes them. */

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.upstream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.balance.Balancer;
@@ -20,6 +21,7 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -151,6 +153,25 @@ final class AttemptTest {
 
         assertThat(queue.size()).isZero();
         assertThat(next.size()).isZero();
+    }
+
+    @Test
+    void theRetriesOfAllRequestsAreLimitedToFiftyAndAFifthOfTheAttempts() {
+        Loop stopped = DetachedLoop.make();
+        Attempt each = new Attempt(stopped, new EndpointTrials());
+        Upstream upstream = upstream(queue, one, other);
+        int retries = 0;
+
+        for (int i = 0; i < 400; i++) {
+            each.setUpstream(upstream);
+            each.pickNext();
+            each.end(Outcome.TIMEOUT);
+            retries += each.pickNext() == null ? 0 : 1;
+            each.reset();
+        }
+
+        DetachedLoop.close(stopped);
+        assertThat(retries).isCloseTo(50 + (400 + retries) / 5, within(1));
     }
 
     @Test

@@ -199,7 +199,7 @@ final class MemoryLedgerTest {
     @Test
     void aBurstOfBuffersIsStoppedWithoutASweep() {
         Holder greedy = new Holder(ONE, Area.BUFFERS, 200);
-        ByteBuf buffer = TightAllocator.INSTANCE.directBuffer(1 << 20);
+        ByteBuf buffer = TightAllocator.INSTANCE.directBuffer(8 << 20);
 
         loop.memory().enforce();
 
