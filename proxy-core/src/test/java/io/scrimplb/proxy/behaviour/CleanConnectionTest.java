@@ -93,7 +93,7 @@ class CleanConnectionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "G", "\r\n", "\r\n\tGET\t/", "VERSION-CONTROL /", "GET\u00a0/"})
+    @ValueSource(strings = {"", "G", "\r\n", "\r\n\tGET\t/", "VERSION-CONTROL /", "A_B /", "GET\u00a0/", "GET\u0085/"})
     void aBodyThatMayStillBecomeARequestEndsTheConnection(String start) throws IOException {
         RawClient client = start().send("POST /public HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100\r\n\r\n" + start);
         proxy.advanceUntilForwarded();

@@ -92,6 +92,9 @@ class ConditionTest {
         paths=/admin              | GET /admin%5cx            |                  | 400
         paths=/admin              | GET /;jsessionid=1        |                  | 200
         paths=/admin              | GET /api/a%2Fb;c          |                  | 200
+        paths=/büro               | GET /b%C3%BCro/x          |                  | 403
+        paths=/                   | OPTIONS *                 |                  | 403
+        exact=/a*                 | GET /Ab/c                 |                  | 403
         exact=/a                  | GET /a?b                  |                  | 403
         exact=/a                  | GET /A/                   |                  | 403
         exact=/a.php              | GET /a.php/x              |                  | 403
@@ -137,6 +140,10 @@ class ConditionTest {
         exact=/health             | GET /health               |                  | 200
         exact=/health             | GET /HEALTH               |                  | 403
         exact=/health             | GET /health/              |                  | 403
+        exact=/pub*               | GET /public/x             |                  | 200
+        exact=/pub*               | GET /PUBLIC/x             |                  | 403
+        exact=/pub*               | GET /pux                  |                  | 403
+        methods=GET               | POST /                    |                  | 403
         methods=OPTIONS           | options /                 |                  | 403
         suffixes=.php             | GET /a.php/x              |                  | 200
         suffixes=.css             | GET /.php/a.css           |                  | 403
@@ -145,7 +152,10 @@ class ConditionTest {
         suffixes=.css             | GET /a.css/admin          |                  | 403
         suffixes=.css             | GET /admin;.css           |                  | 403
         suffixes=.css             | GET /admin%3f.css         |                  | 403
+        suffixes=.css             | GET /%2fa.css             |                  | 403
+        suffixes=.css             | GET /admin%252ecss        |                  | 403
         X-Key=secret              | GET /                     | x-key: secret    | 200
+        X-Key=secret              | GET /                     | X_Key: secret    | 403
         X-Key=secret              | GET /                     | X-Key: Secret    | 403
         X-Key=secret              | GET /                     | X-Key: secrets   | 403
         X-Real-IP=10.0.0.1        | GET /                     | X-Real-IP: 10.0.0.1 | 403

@@ -57,6 +57,31 @@ class IdentityTest {
         assertThat(client.get("a.test", "/", CLAIMS).text()).doesNotContain("anna", "forged", "Staff");
     }
 
+    /** The headers in which login services and gateways name a user or a certificate, and those that override the path. */
+    @Test
+    void noHeaderThatAWellKnownProgramBelievesComesFromAClient() throws IOException {
+        String[] lines = """
+                Remote-User Remote-Groups Remote-Email Remote-Name X-Remote-User X-Remote-Group X-Remote-Groups
+                X-Forwarded-User X-Forwarded-Groups X-Forwarded-Email X-Forwarded-Preferred-Username
+                X-Auth-Request-User X-Auth-Request-Groups X-Auth-Request-Email X-Auth-Request-Preferred-Username
+                X-Authenticated-User X-Authentik-Username X-Authentik-Groups X-Authentik-Entitlements
+                X-Authentik-Email X-Authentik-Name X-Authentik-Uid X-Webauth-User X-Webauth-Email X-Webauth-Name
+                X-Webauth-Fullname X-Webauth-Groups X-Webauth-Role Cf-Access-Authenticated-User-Email
+                Tailscale-User-Login Tailscale-User-Name X-Amzn-Oidc-Identity X-Goog-Authenticated-User-Email
+                X-Goog-Authenticated-User-Id X-Ms-Client-Principal X-Ms-Client-Principal-Id X-Ms-Client-Principal-Name
+                X-Client-Subject Client-Cert Client-Cert-Chain Ssl-Client-Cert Ssl-Client-Subject-Dn Ssl-Client-Verify
+                X-Client-Cert X-Forwarded-Client-Cert X-Forwarded-Tls-Client-Cert X-Forwarded-Tls-Client-Cert-Info
+                X-Ssl-Client-Cert X-Ssl-Client-Dn X-Ssl-Client-Verify
+                X-Original-URL X-Original-URI X-Original-Path X-Rewrite-URL X-Override-URL X-Forwarded-URI
+                X-Forwarded-URL X-Forwarded-Path X-Replaced-Path X-Envoy-Original-Path X-Forwarded-Prefix
+                SCRIPT_NAME X-Script-Name
+                """.replaceAll("\\s", ": forged\n").split("\n");
+        // A proxy that is trusted only for addresses may pass on every other X-Forwarded-* header.
+        RawClient front = start(SpecBuilder.webTo(echo.address()).trusted("127.0.0.1"));
+
+        assertThat(front.get("a.test", "/", lines).text()).contains("a.test").doesNotContain("forged");
+    }
+
     /** A file server obeys this header, so a client could make it answer 503, and have it ejected. */
     @Test
     void aClientDoesNotSpeakToTheFileServerInTheNameOfTheProxy() throws IOException {
@@ -72,9 +97,10 @@ class IdentityTest {
     void aProxyThatIsTrustedForIdentityDoesNotSpeakToTheFileServerEither() throws IOException {
         RawClient front = start(SpecBuilder.webTo(echo.address()), "127.0.0.1");
 
-        assertThat(front.get("a.test", "/", "Scrimp-File: ?").text())
+        assertThat(front.get("a.test", "/", "Scrimp-File: ?", "Scrimp-Cgi: forged")
+                        .text())
                 .contains("a.test")
-                .doesNotContain("Scrimp-File");
+                .doesNotContain("Scrimp-File", "Scrimp-Cgi");
     }
 
     @Test
@@ -97,6 +123,21 @@ class IdentityTest {
         assertThat(parent.get("a.test", "/", CLAIMS).text())
                 .contains("Remote-User: anna")
                 .doesNotContain("forged", "Staff");
+    }
+
+    /** The object that has served one request serves the next. */
+    @Test
+    void aRequestInheritsNeitherTheClientNorTheUserOfTheRequestBeforeIt() throws IOException {
+        RawClient front = start(SpecBuilder.webTo(echo.address())
+                .filters(DynamicHeadersTest.login("anna"), DynamicHeadersTest.SHOW_USER)
+                .trusted("127.0.0.1"));
+        assertThat(front.get("a.test", "/", "X-Forwarded-For: 203.0.113.9").text())
+                .contains("X-Real-IP: 203.0.113.9", "X-User: anna");
+
+        proxy.swap(SpecBuilder.webTo(echo.address()).filters(DynamicHeadersTest.SHOW_USER));
+        assertThat(proxy.client().get("a.test", "/").text())
+                .contains("X-Real-IP: 127.0.0.1")
+                .doesNotContain("anna");
     }
 
     @Test

@@ -110,6 +110,34 @@ class LostRouteTest {
     }
 
     @Test
+    void anotherSpellingOfThatPathIsNotReachedWhicheverServerTheProtectedApplicationHas() throws IOException {
+        proxy.start(at("wiki.test", wiki()));
+        RawClient client = waiting(request("/ADMIN/a"));
+        EndpointSpec elsewhere =
+                new EndpointSpec(proxy.with(HttpEndpoint.named("admin")).address());
+
+        proxy.swap(at("wiki.test", wiki(successor))
+                .upstream(new UpstreamSpec("admin", BalancePolicy.ROUND_ROBIN, List.of(elsewhere)).with(NOBODY))
+                .route("wiki.test", "/admin", "admin"));
+
+        assertOutcome(client, 503);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 503", "false, 200"})
+    void aRequestDoesNotSkipAFilterThatIsAddedToTheOneItHasPassed(boolean added, int status) throws IOException {
+        FilterSpec passed = new AllowSpec(List.of("127.0.0.0/8"));
+        proxy.start(at("wiki.test", wiki().with(passed)));
+        RawClient client = waiting(request("/"));
+
+        proxy.swap(at(
+                "wiki.test",
+                added ? wiki(successor).with(passed, NOBODY) : wiki(successor).with(passed)));
+
+        assertOutcome(client, status);
+    }
+
+    @Test
     void aRequestDoesNotFollowTheNameToAnotherPort() throws IOException {
         proxy.start(at("*", wiki()));
         RawClient client = waiting(request("/"));

@@ -11,9 +11,12 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.filter.ClosedFilter;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.partners.CarelessEndpoint;
 import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
@@ -142,6 +145,24 @@ class ProtectedPathsTest {
                         .fetch("a.test", sent)
                         .text())
                 .isEqualTo(got);
+    }
+
+    /** The wait stands for a login, which keeps a copy of the request. */
+    @ParameterizedTest
+    @CsvSource({
+        "/admin/../page, /page",
+        "http://a.test/admin/../page, /page",
+        "/admin, 403",
+        "/old/admin, 403",
+    })
+    void aRequestThatAFilterHasSuspendedIsJudgedAndForwardedLikeAnyOther(String sent, String got) throws IOException {
+        RequestFilter login = request -> {
+            request.suspend(() -> {}).resume(resumed -> null);
+            return null;
+        };
+        start(login, protection("when paths=/admin"), rewrite("paths=/old /"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
     }
 
     @ParameterizedTest
@@ -499,6 +520,7 @@ class ProtectedPathsTest {
         unless paths=/sync/api   | /sync /                 | /sync/api/x     | /api/x
         unless paths=/sync/api   | /sync /                 | /sync/x         | 403
         unless paths=/a/x,/b/x   | /a,/b /                 | /b/x            | /x
+        unless exact=/a/x        | /a,/b /                 | /a/x            | 403
         unless exact=/health     | / /base                 | /health         | /base/health
         """)
     void protectionAlsoAppliesToThePathAfterARewriteInEitherOrder(String rule, String rewrite, String sent, String got)
@@ -566,6 +588,20 @@ class ProtectedPathsTest {
                 .route("*", "/admin", "admin"));
 
         assertThat(outcome("/old/admin")).isEqualTo("403");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 403", "false, /admin"})
+    void aStoppedApplicationOutsideTheRouteProtectsItsPathIfItIsKnownToShareTheServer(boolean known, String got)
+            throws IOException {
+        FilterSpec[] filters = known ? new FilterSpec[] {NOBODY, new SharedServer()} : new FilterSpec[] {NOBODY};
+        proxy.start(SpecBuilder.web()
+                .upstream(application("mounted", endpoint, rewrite("/m /")))
+                .upstream(UpstreamSpec.local("admin", filters))
+                .route("*", "/m", "mounted")
+                .route("*", "/admin", "admin"));
+
+        assertThat(outcome("/m/admin")).isEqualTo(got);
     }
 
     /** One server is at an open and at a protected path, and the protected application then loses its definition. */
@@ -741,6 +777,7 @@ class ProtectedPathsTest {
     @CsvSource({
         "old, new, new, new, /m/ADMIN, 503",
         "old, new, new, new, /m/admin, 503",
+        "old, new, new, new, /m/admin%5cx, 503",
         "new, old, new, new, /m/admin, 503",
         "old, new, new, new, /page, 200",
         "old, other, new, other, /m/admin, 200"
@@ -833,15 +870,29 @@ class ProtectedPathsTest {
     }
 
     @Test
-    void aPreflightCarriesNoCredentialsToTheApplication() throws IOException {
+    void aPreflightCarriesNeitherCredentialsNorAnotherMethodToTheApplication() throws IOException {
         HttpEndpoint application = proxy.with(HttpEndpoint.start(exchange -> {
-            Stream.of("Origin", "Cookie", "Authorization")
+            Stream.of(
+                            "Origin",
+                            "Cookie",
+                            "Authorization",
+                            "X-HTTP-Method-Override",
+                            "X-HTTP-Method",
+                            "X-Method-Override")
                     .forEach(name -> received.addAll(exchange.head().all(name)));
             exchange.send(200, "");
         }));
         proxy.start(SpecBuilder.webTo(application.address()).filters(unless("methods=OPTIONS")));
 
-        options("/users/7/delete", PREFLIGHT, "Origin: https://b.test", "Cookie: session=1", "Authorization: Bearer 1");
+        options(
+                "/users/7/delete",
+                PREFLIGHT,
+                "Origin: https://b.test",
+                "Cookie: session=1",
+                "Authorization: Bearer 1",
+                "X-HTTP-Method-Override: DELETE",
+                "X-HTTP-Method: DELETE",
+                "X-Method-Override: DELETE");
 
         assertThat(received).containsExactly("https://b.test");
     }
@@ -873,9 +924,24 @@ class ProtectedPathsTest {
         RawClient client = proxy.client().head("OPTIONS / HTTP/1.1", "Host: a.test", PREFLIGHT, "Content-Length: 1");
 
         assertThat(client.responseHead().status()).isEqualTo(403);
+        assertThat(options("/", PREFLIGHT, "Transfer-Encoding: chunked").status())
+                .isEqualTo(403);
         assertThat(options("/", PREFLIGHT, "Connection: Upgrade", "Upgrade: websocket")
                         .status())
                 .isEqualTo(403);
+    }
+
+    @Test
+    void aPreflightByHttp2CannotCarryABodyThatItDoesNotAnnounce() throws IOException {
+        HttpEndpoint application = proxy.with(HttpEndpoint.start(
+                exchange -> exchange.send(200, new String(exchange.body().readAllBytes(), US_ASCII))));
+        proxy.start(SpecBuilder.webTo(application.address()).filters(unless("methods=OPTIONS")));
+        H2Client client = proxy.with(H2Client.connect(proxy.web()));
+
+        int stream = client.begin("OPTIONS", "a.test", "/");
+        client.send(H2Frame.data(stream, true, "delete=1"));
+
+        assertThat(client.response(stream).status()).isEqualTo(413);
     }
 
     @Test

@@ -18,6 +18,8 @@ import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -81,6 +83,38 @@ class TreeProtectionTest {
         assertThat(received).containsExactly("a /y");
     }
 
+    /** The child asks its own child about the path, because it has a protected path itself. */
+    @Test
+    void aChildRefusesARewriteOfItsOwnChildThatItHasNotAnnouncedYet() throws IOException {
+        EndpointSpec grandchild = child("a", ASK, rewrite("/x", "/admin"));
+        start(List.of(CLOSED_ADMIN), childBefore(grandchild, Optional.empty(), closed("/private")));
+
+        assertThat(status("/x")).isEqualTo(503);
+        assertThat(status("/y")).isEqualTo(200);
+        assertThat(received).containsExactly("a /y");
+    }
+
+    /** A port for parents leads to one application, and so does not know the other routes of the host. */
+    @ParameterizedTest
+    @CsvSource({"/admin, 403", "/ADMIN, 403", "/old/admin, 403", "/old/page, 200"})
+    void aChildProtectsItsOwnRoutesAgainstTheRequestsOfItsParent(String target, int status) throws IOException {
+        List<EndpointSpec> server = List.of(backend("a"));
+        parent.start(SpecBuilder.web()
+                .listener(new HttpListenerSpec(
+                        "parents", SpecBuilder.anyPort(), false, OptionalInt.empty(), Optional.of("")))
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, server).with(rewrite("/old", "/")))
+                .upstream(new UpstreamSpec("admin", BalancePolicy.ROUND_ROBIN, server)
+                        .with(new AllowSpec(List.of("192.0.2.0/24"))))
+                .route("a.test", "/", "app")
+                .route("a.test", "/admin", "admin")
+                .route("parents", "*", "/", "app"));
+        parent.server().admitParents(NetworkSet.ALL);
+
+        try (RawClient above = RawClient.connect(parent.address("parents"))) {
+            assertThat(above.get("a.test", target).status()).isEqualTo(status);
+        }
+    }
+
     @Test
     void questionsDoNotDisturbTheTurnsOfChildren() throws IOException {
         start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/x", "/y")), child("b", ASK, rewrite("/x", "/y")));
@@ -99,13 +133,19 @@ class TreeProtectionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 200", "1, 503"})
-    void aParentFollowsALimitedNumberOfRewrites(int surplus, int status) throws IOException {
+    @CsvSource({"0, false, 200", "1, false, 503", "0, true, 200", "1, true, 503"})
+    void aParentFollowsALimitedNumberOfRewrites(int surplus, boolean byException, int status) throws IOException {
+        FilterSpec protection = byException
+                ? new ConditionalSpec(
+                        Condition.ALWAYS,
+                        List.of(ConditionTest.condition("exact=/")),
+                        new AllowSpec(List.of("192.0.2.0/24")))
+                : CLOSED_ADMIN;
         Optional<Rewrites> announced =
                 Optional.of(new Rewrites(replacements(ChildRewrites.MAX_PREFIXES + surplus), true));
-        start(List.of(CLOSED_ADMIN), child("a", Optional.empty()));
+        start(List.of(protection), child("a", Optional.empty()));
 
-        parent.server().apply(spec(List.of(CLOSED_ADMIN), child("b", announced)).build());
+        parent.server().apply(spec(List.of(protection), child("b", announced)).build());
 
         assertThat(status("/")).isEqualTo(status);
     }
@@ -320,6 +360,10 @@ class TreeProtectionTest {
 
     /** Starts a child with one application behind it. */
     private EndpointSpec child(String name, Optional<Rewrites> announced, FilterSpec... filters) {
+        return childBefore(backend(name), announced, filters);
+    }
+
+    private EndpointSpec childBefore(EndpointSpec endpoint, Optional<Rewrites> announced, FilterSpec... filters) {
         ProxyEngine child =
                 parent.with(ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1), parent::nanoTime));
         children.add(child);
@@ -329,7 +373,7 @@ class TreeProtectionTest {
                         1,
                         List.of(new HttpListenerSpec("parents", anyPort, false, OptionalInt.empty(), Optional.of(""))),
                         List.of(new RouteSpec("parents", "*", "/", "app")),
-                        List.of(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(backend(name)))
+                        List.of(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint))
                                 .with(PATIENT)
                                 .with(filters)),
                         LimitSpec.defaults(),

@@ -204,9 +204,9 @@ class RequestTranslatorTest {
     void aContentLengthTwiceMustBeTheSame() {
         assertThat(fault(false, with(GET, "content-length: 1", "content-length: 2")))
                 .isEqualTo("two different content-length fields");
-        assertThat(fault(false, with(GET, "content-length: 2", "content-length: 2")))
+        assertThat(fault(false, with(GET, "content-length: 21", "content-length: 21")))
                 .isNull();
-        assertThat(translator.contentLength()).isEqualTo(2);
+        assertThat(translator.contentLength()).isEqualTo(21);
     }
 
     @Test
@@ -297,6 +297,24 @@ class RequestTranslatorTest {
                         + "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: " + key + "\r\n\r\n");
     }
 
+    /** One translator serves all clients of an event loop. */
+    @Test
+    void nothingOfARequestRemainsForTheNextOne() {
+        fault(
+                false,
+                ":method: CONNECT",
+                ":protocol: websocket",
+                ":scheme: http",
+                ":authority: b",
+                ":path: /b",
+                "host: b",
+                "cookie: a=b");
+        assertThat(form(GET)).isEqualTo("GET / HTTP/1.1\r\nhost: a.test\r\n\r\n");
+
+        fault(false, with(GET, "host: b", "content-length: 1"));
+        assertThat(form(GET)).isEqualTo("GET / HTTP/1.1\r\nhost: a.test\r\n\r\n");
+    }
+
     @Test
     void anotherProtocolThanWebSocketIsNotKnown() {
         assertThat(fault(
@@ -323,6 +341,19 @@ class RequestTranslatorTest {
     void aKeyAndItsAnswerAreThoseOfTheRfc() {
         byte[] key = "dGhlIHNhbXBsZSBub25jZQ==".getBytes(ISO_8859_1);
         assertThat(new String(WebSocketKey.accept(key), ISO_8859_1)).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+    }
+
+    /** One section serves an event loop for as long as it runs. */
+    @Test
+    void aSectionDoesNotGrowWithTheNumberOfRequests() {
+        FieldSection section = new FieldSection();
+
+        for (int i = 0; i < 100; i++) {
+            section.begin(2048, 1);
+            section.add("a", "x".repeat(1000));
+        }
+
+        assertThat(section.bytes.length).isLessThanOrEqualTo(2048);
     }
 
     @Test

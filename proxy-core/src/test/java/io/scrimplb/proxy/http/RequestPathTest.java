@@ -142,6 +142,20 @@ final class RequestPathTest {
         }
     }
 
+    /** The rules of one request share an instance, which remembers what it has found. */
+    @Test
+    void aRuleWithALongPathSeesReadingsAndAliasesThatAShortRuleDidNotNeed() {
+        String directory = "/directory".repeat(8);
+        RequestPath path = RequestPath.of(directory + "/admin.;x");
+        path.aliases(1);
+
+        assertThat(path.anyReading(directory.length() + 7, (directory + "/admin.")::equals))
+                .isTrue();
+        assertThat(path.aliases(directory.length() + 7))
+                .extracting(RequestPath.Alias::path)
+                .contains(directory + "/admin");
+    }
+
     /** Node's {@code path.win32.normalize} reads these paths in that way, so they are not exempt as assets. */
     @Test
     void theRootOfAWindowsShareEndsWithASlash() {

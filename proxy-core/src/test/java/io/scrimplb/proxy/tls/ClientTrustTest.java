@@ -56,6 +56,24 @@ final class ClientTrustTest {
         assertThat(shown(forged, team).isTrustedBy(trust, now.toEpochMilli())).isFalse();
     }
 
+    /** Correct signatures are not enough. This is one of the rules of RFC 5280 that only the JDK checks. */
+    @Test
+    void anIntermediateAuthorityDoesNotCountBeforeItIsValid() {
+        X509Certificate team = byRoot("team", keys.getPublic(), true, now.plus(Duration.ofDays(2)));
+        X509Certificate anna = TestAuthority.sign("team", keys.getPrivate(), "anna", other, PLAIN, false, now);
+
+        assertThat(shown(anna, team).isTrustedBy(new ClientTrust(List.of(root)), now.toEpochMilli()))
+                .isFalse();
+    }
+
+    @Test
+    void theSearchForAnAuthorityEndsAtACertificateThatIsItsOwnIssuer() {
+        X509Certificate own = TestAuthority.sign("eve", keys.getPrivate(), "eve", keys.getPublic(), PLAIN, true, now);
+
+        assertThat(shown(own).isTrustedBy(new ClientTrust(List.of(root)), now.toEpochMilli()))
+                .isFalse();
+    }
+
     /** 'openssl x509 -req' without extensions makes version 1. */
     @Test
     void aClientWhoseCertificateIsListedCannotSignAnotherName() {
