@@ -670,6 +670,8 @@
       <properties>
         <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.planner.Admission,*.planner.Candidate,*.planner.ClaimPolicy,*.planner.DefaultsCheck,*.planner.FileDefaults*,*.planner.Guard*,*.planner.MergedApplication,*.planner.Planner,*.planner.RouteAssignment</targetClasses>
         <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*.registry.*Test,*.planner.*Test</targetTests>
+        <!-- A mutant that survives runs every test that reaches it. -->
+        <scrimp.mutation.excluded-tags>slow,floods</scrimp.mutation.excluded-tags>
       </properties>
       <build>
         <plugins>
@@ -688,10 +690,9 @@
               <failWhenNoMutations>false</failWhenNoMutations>
               <!-- It reads the manual, and PIT has another working directory than Surefire. -->
               <excludedTestClasses>*.TreeTokenTest</excludedTestClasses>
-              <!-- A mutant that survives runs every test that reaches it. -->
-              <excludedGroups>slow,floods</excludedGroups>
+              <excludedGroups>${scrimp.mutation.excluded-tags}</excludedGroups>
               <parseSurefireArgLine>false</parseSurefireArgLine>
-              <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+              <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dscrimp.test.patience-seconds=10 -Dscrimp.test.cases=400</argLine>
               <outputFormats>HTML,CSV</outputFormats>
             </configuration>
             <executions>
@@ -705,6 +706,47 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Together with "mutation", like the next four: parsing and framing of HTTP, and the reuse of a connection. -->
+      <id>parsers</id>
+      <properties>
+        <targetClasses>*.proxy.http.RequestHead*,*.proxy.http.ResponseHead*,*.proxy.http.HeaderLines*,*.proxy.http.HeadBuffer,*.proxy.http.ChunkedBody*,*.proxy.http.MessageBody*,*.proxy.http.TrailerFields,*.proxy.http.HostSyntax,*.proxy.h1.*,*.proxy.h2.RequestTranslator,*.proxy.h2.ResponseTranslator,*.proxy.h2.FieldRules,*.proxy.h2.FieldSection,*.proxy.h2.Http1HeadWriter</targetClasses>
+        <targetTests>*.proxy.strict.*Test,*.proxy.http.*Test,*.RequestTranslatorTest,*.HostSyntaxTest,*.CleanConnectionTest,*.HeldBackSurplusTest,*.Http2ConformanceTest,*.Http2MalformedResponseTest,*.ResponseFaultTest,*.UnreadBodyTest</targetTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Which filters protect a path, and whom they take the client for. -->
+      <id>paths</id>
+      <properties>
+        <targetClasses>*.proxy.http.RequestPath*,*.proxy.http.IdentityHeaders,*.proxy.http.ForwardedClient,*.proxy.exchange.PathProtection,*.proxy.exchange.RequestRouter,*.proxy.exchange.DestinationCheck,*.proxy.routing.Path*,*.proxy.routing.ProxyTrust,*.proxy.filter.ConditionMatcher,*.proxy.filter.ConditionResults,*.proxy.filter.RewrittenTarget,*.proxy.tls.ClientTrust</targetClasses>
+        <targetTests>*.RequestPathTest,*.AllReadingsTest,*.ProtectedPathsTest,*.TreeProtectionTest,*.ConditionTest,*.IdentityTest,*.LostRouteTest,*.RouteTableTest,*.ForwardingFieldTest,*.ClientTrustTest,*.ClientCertificateTest</targetTests>
+        <scrimp.mutation.excluded-tags>floods</scrimp.mutation.excluded-tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- When a request is sent again. -->
+      <id>retries</id>
+      <properties>
+        <targetClasses>*.proxy.upstream.Attempt,*.proxy.upstream.RetryState,*.proxy.exchange.BalancedRequest*,*.proxy.exchange.DeclineReason,*.proxy.exchange.OutgoingRequest,*.proxy.exchange.TreeRetryPolicy,*.proxy.http.IdempotentMethods</targetClasses>
+        <targetTests>*.SentOnceTest,*.RetryTest,*.AttemptTest</targetTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- What a stranger may hold, and how fast it may send. -->
+      <id>limits</id>
+      <properties>
+        <targetClasses>*.proxy.h2.AbandonedStreams,*.proxy.h2.AbuseGuard,*.proxy.h2.Cancellations,*.proxy.h2.ConnectionDeadlines,*.proxy.h3.AmplificationLimit,*.proxy.h3.ConnectionIds,*.proxy.h3.UnfinishedHandshakes,*.proxy.filter.RateLimit,*.proxy.filter.TokenBuckets,*.proxy.listener.ClientLimit*,*.proxy.transport.loop.MemoryLedger,*.proxy.transport.loop.MinimumRate</targetClasses>
+        <targetTests>*.AbandonedStreamsTest,*.AbuseGuardTest,*.H2ClientConnectionTest,*.Http2AbuseTest,*.TimeoutLengthTest,*.AmplificationLimitTest,*.ConnectionIdsTest,*.QuicAbuseTest,*.RateLimitTest,*.TokenBucketsTest,*.ClientLimitTest,*.MemoryLedgerTest,*.MinimumRateTest</targetTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Who may join a cluster, what a member may send, and where a tunnel leads. -->
+      <id>credentials</id>
+      <properties>
+        <targetClasses>*.membership.trust.ChainVerifier,*.membership.trust.Credentials,*.membership.trust.EnrollmentClient*,*.membership.trust.Grant*,*.membership.trust.Invitation,*.membership.trust.JoinToken,*.membership.trust.MemberTrustManager,*.membership.transport.Connections,*.membership.transport.ControlHandler,*.membership.transport.HandshakeLimit,*.membership.transport.IncomingHandshake,*.membership.transport.JoinPolicy,*.membership.transport.LockedOutMachines,*.membership.transport.MessageCodec,*.membership.transport.TrustMonitor,*.membership.transport.Tunnels,*.membership.jgroups.SenderRules,*.proxy.tunnel.Destination,*.proxy.tunnel.TunnelHub,*.proxy.tunnel.TunnelTarget</targetClasses>
+        <targetTests>*.membership.trust.*Test,*.membership.transport.*Test,*.SenderRulesTest,*.TunnelHubTest,*.TunnelSpokeTest,*.HostileBackendTest</targetTests>
+      </properties>
     </profile>
     <profile>
       <!-- Together with "lint": also what Error Prone only warns about. -->

@@ -20,8 +20,7 @@ class MutationTargetsTest {
     @ParameterizedTest
     @CsvSource({"targetClasses, src/main/java", "targetTests, src/test/java"})
     void everyPatternOfTheMutationProfileMatchesAClass(String property, String sources) throws IOException {
-        String patterns =
-                System.getProperty(property, elements(PROJECT, property).get(0));
+        String patterns = System.getProperty(property, String.join(",", elements(PROJECT, property)));
         List<String> classes = classes(PROJECT, sources);
 
         assertThat(patterns.split(","))
