@@ -201,6 +201,18 @@ class RouteFilterTest {
     }
 
     @Test
+    void earlierChunkedBodiesDoNotCountTowardsTheLimit() throws Exception {
+        start(new BodyLimitFilter(5));
+        RawClient client = proxy.client();
+
+        for (int i = 0; i < 3; i++) {
+            client.head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked")
+                    .send("5\r\n12345\r\n0\r\n\r\n");
+            assertThat(client.response().text()).isEqualTo("[] 5");
+        }
+    }
+
+    @Test
     void onlyAllowedNetworksAreServed() throws Exception {
         start(new AllowSpec(List.of("192.0.2.0/24", "2001:db8::/32")));
 
