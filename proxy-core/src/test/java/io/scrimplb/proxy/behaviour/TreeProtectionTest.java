@@ -74,6 +74,15 @@ class TreeProtectionTest {
         assertThat(received).containsExactly("a /new");
     }
 
+    /** The parent cannot know whether a file server behind the child answers /note with the file note.html. */
+    @ParameterizedTest
+    @CsvSource({"/note, 403", "/note.html, 403", "/note.html.gz, 403", "/other.html, 200"})
+    void aProtectedPageBehindAChildIsProtectedUnderTheNamesOfItsFiles(String target, int status) throws IOException {
+        start(List.of(closed("/note")), child("a", Optional.empty()));
+
+        assertThat(status(target)).isEqualTo(status);
+    }
+
     @Test
     void aChildRefusesARewriteThatItHasNotAnnouncedYet() throws IOException {
         start(List.of(CLOSED_ADMIN), child("a", Optional.empty(), rewrite("/x", "/admin")));
