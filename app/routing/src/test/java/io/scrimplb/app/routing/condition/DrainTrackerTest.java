@@ -77,6 +77,17 @@ class DrainTrackerTest {
     }
 
     @Test
+    void eachRequestWaitsForNewAnswers() {
+        reports.drain(Optional.of("blog"));
+        answer(FIRST, Map.of());
+        answer(SECOND, Map.of());
+
+        reports.drain(Optional.of("shop"));
+
+        assertThat(tracker.status().unanswered()).containsExactly("lb1", "lb2");
+    }
+
+    @Test
     void otherNewsKeepTheNumberOfTheRequest() {
         reports.drain(Optional.of("blog"));
         DrainRequest before = request();
