@@ -102,10 +102,14 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
+      # By name, because the tests of the gate could have uploaded an artifact that matches a pattern.
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          pattern: release-*
-          merge-multiple: true
+          name: release-ubuntu-24.04
+          path: app/target/release
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: release-ubuntu-24.04-arm
           path: app/target/release
       - name: Build the manual with the same MkDocs as .ci/run
         if: needs.settings.outputs.site != ''
@@ -174,8 +178,11 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          pattern: native-*
-          merge-multiple: true
+          name: native-ubuntu-24.04
+          path: app/target/native
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: native-ubuntu-24.04-arm
           path: app/target/native
       - run: app/dist/publish native
         env:

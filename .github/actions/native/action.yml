@@ -4,7 +4,7 @@ description: Builds and tests the native executable and its image, and leaves th
 runs:
   using: composite
   steps:
-    - uses: graalvm/setup-graalvm@v1
+    - uses: graalvm/setup-graalvm@0def53c0fd8534bc13416c9469f5be45265824fd # v1.6.3
       with:
         distribution: graalvm-community
         java-version: "25"

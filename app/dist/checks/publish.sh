@@ -166,6 +166,7 @@ publishes_pre_release() {
   same "the output for $1" latest=false "$(cat "$forge/output")"
   has "the release $1" "--latest=false --prerelease=true" "$(cat "$forge/arguments")"
   has "the notes of $1" "is not signed" "$(cat "$forge/arguments")"
+  has "the notes of $1" "write \`$1\` as the version" "$(cat "$forge/arguments")"
   same "files of $1 with a checksum" 6 "$(env -C "$forge/releases/v$1" sha256sum --check SHA256SUMS | grep -c OK)"
   same "signatures, keys and installers of $1" "" "$(find "$forge"/{"releases/v$1",app} -name '*.asc' -o -name key.gpg -o -name install.sh)"
   check_published_image "$1" "$1"
