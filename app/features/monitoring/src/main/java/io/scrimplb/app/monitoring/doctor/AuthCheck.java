@@ -54,6 +54,7 @@ final class AuthCheck {
                 byAuth.getOrDefault(false, List.of()).stream()
                         .filter(other -> other.endpoints().stream()
                                 .anyMatch(candidate -> candidate.address().equals(address)))
+                        .filter(other -> !isProtectedPathOf(spec, upstream.name(), other.name()))
                         .forEach(other -> warnings.add(DoctorFinding.AUTH_SHARED_ENDPOINT.of(
                                 arg("application", upstream.name()), arg("other", other.name()))));
                 if (TunnelAddress.is(address.getAddress()) || endpoint.child().isPresent()) {
@@ -74,6 +75,24 @@ final class AuthCheck {
         return warnings.isEmpty() && !guarded.isEmpty()
                 ? List.of(DoctorFinding.AUTH_ENFORCED.of())
                 : List.copyOf(warnings);
+    }
+
+    /** Returns whether an application has a path on every domain of a site. The proxy protects that path for both. */
+    private static boolean isProtectedPathOf(ProxySpec spec, String application, String site) {
+        List<RouteSpec> paths = routesOf(spec, application).stream()
+                .filter(route -> !route.pathPrefixes().contains("/"))
+                .toList();
+        Predicate<RouteSpec> hasPath = route -> paths.stream()
+                .anyMatch(path ->
+                        path.listener().equals(route.listener()) && path.host().equals(route.host()));
+        List<RouteSpec> open = routesOf(spec, site);
+        return !open.isEmpty() && open.stream().allMatch(hasPath);
+    }
+
+    private static List<RouteSpec> routesOf(ProxySpec spec, String application) {
+        return spec.routes().stream()
+                .filter(route -> route.upstream().equals(application))
+                .toList();
     }
 
     /**

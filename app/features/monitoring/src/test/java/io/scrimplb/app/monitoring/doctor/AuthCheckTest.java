@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class AuthCheckTest {
 
@@ -67,6 +69,24 @@ final class AuthCheckTest {
         assertWarns(
                 findings(true, at("app", "10.0.0.1", 3000).with(AUTH), at("other", "10.0.0.1", 3000)),
                 DoctorFinding.AUTH_SHARED_ENDPOINT.of(arg("application", "app"), arg("other", "other")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/admin, 8443, a.test, OK",
+        "/admin, 8443, b.test, WARNING",
+        "/admin, 9443, a.test, WARNING",
+        "/,      8443, a.test, WARNING"
+    })
+    void aSiteIsNoWayAroundItsOwnProtectedPath(String path, String listener, String host, Problem.Severity expected) {
+        ProxySpec spec = ProxySpec.of(
+                List.of(),
+                List.of(new RouteSpec("8443", "a.test", path, "app"), new RouteSpec(listener, host, "/blog", "site")),
+                List.of(at("app", "10.0.0.1", 3000).with(AUTH), at("site", "10.0.0.1", 3000)));
+
+        assertThat(AuthCheck.run(spec, address -> false))
+                .extracting(Problem::severity)
+                .containsExactly(expected);
     }
 
     @Test
