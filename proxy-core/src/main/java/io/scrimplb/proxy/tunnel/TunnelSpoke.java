@@ -60,7 +60,8 @@ public final class TunnelSpoke implements AutoCloseable {
     private final Map<InetSocketAddress, SpokeTunnel> tunnels = new ConcurrentHashMap<>();
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
 
-    private volatile boolean inUse;
+    /** The streams of all tunnels at the last check. A change notifies this object's monitor. */
+    private volatile long openStreams;
 
     // These fields are confined to the tunnel thread.
     private final Set<SpokeConnection> connections = new HashSet<>();
@@ -104,7 +105,7 @@ public final class TunnelSpoke implements AutoCloseable {
 
     /** Returns whether any tunnel had an open stream at the last check. */
     public boolean isInUse() {
-        return inUse;
+        return openStreams > 0;
     }
 
     /**
@@ -154,16 +155,21 @@ public final class TunnelSpoke implements AutoCloseable {
     private SpokeConnection begin(Channel channel, int slot, Runnable changed) {
         SpokeConnection connection = new SpokeConnection(
                 channel, slot, loops, timeouts.application(), this::flows, destinations, this::makeRoom, () -> {
-                    inUse = streams(connections) > 0;
+                    countStreams();
                     changed.run();
                 });
         connections.add(connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(connection);
-            inUse = streams(connections) > 0;
+            countStreams();
             checkDrained();
         });
         return connection;
+    }
+
+    private synchronized void countStreams() {
+        openStreams = streams(connections);
+        notifyAll();
     }
 
     /**
@@ -236,6 +242,24 @@ public final class TunnelSpoke implements AutoCloseable {
         });
         return drained.completeOnTimeout(false, limit.toNanos(), TimeUnit.NANOSECONDS)
                 .join();
+    }
+
+    /**
+     * Waits until the tunnels have no more than {@code count} streams, which are counted twice a second. An interrupt ends
+     * the wait, and stays set.
+     *
+     * @return false on timeout
+     */
+    public synchronized boolean awaitStreams(long count, Duration limit) {
+        long end = System.nanoTime() + limit.toNanos();
+        try {
+            for (long left = limit.toNanos(); left > 0 && openStreams > count; left = end - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return openStreams <= count;
     }
 
     private void stop() {

@@ -82,7 +82,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         try {
             hosted.announcer().drain(config.backend().drain());
         } finally {
-            hosted.tunnels().drain(Duration.ZERO);
+            hosted.tunnels().drain(Duration.ZERO, 0);
         }
     }
 

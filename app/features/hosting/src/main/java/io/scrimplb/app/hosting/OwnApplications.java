@@ -58,7 +58,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private volatile Optional<LastChanges> history = Optional.empty();
     private volatile boolean hadAny;
     private volatile boolean moving;
-    private volatile boolean onlyStreamsLeft;
+    private volatile int streamsThatCannotMove;
 
     OwnApplications(BalancerCore balancer) {
         this.cluster = balancer.cluster();
@@ -126,13 +126,13 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     @Override
     public void awaitMovedClients(Duration limit) {
-        onlyStreamsLeft = !moving || hosted.announcer().awaitMovedClients(limit);
+        streamsThatCannotMove = moving ? hosted.announcer().awaitMovedClients(limit) : 0;
     }
 
     /** Waits for tunnelled requests from other load balancers to finish, but not for streams that cannot move. */
     @Override
     public boolean drain(Duration limit) {
-        return hosted.tunnels().drain(onlyStreamsLeft ? Duration.ZERO : limit) || onlyStreamsLeft;
+        return hosted.tunnels().drain(limit, streamsThatCannotMove);
     }
 
     @Override

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -39,6 +40,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A load balancer stops while a WebSocket is open. It may refuse clients while it waits only if another serves them. */
 @Tag(Part.SCENARIOS)
@@ -186,6 +189,56 @@ class StandInIT {
             assertThatThrownBy(() -> stop.get(6, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         } finally {
             answer.complete("done");
+        }
+
+        assertThat(last.get().body()).isEqualTo("done");
+        assertThat(stop.get()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestThatBeginsAfterThePeersLastReportIsFinished(boolean besideWebSocket) throws Exception {
+        var held = new LinkedBlockingQueue<CompletableFuture<String>>();
+        application = rig.closing(TestEndpoint.of((request, in, out) -> {
+                    if (request.target().equals("/slow")) {
+                        var answer = new CompletableFuture<String>();
+                        held.add(answer);
+                        TestEndpoint.reply(out, answer.join());
+                    } else {
+                        SessionHost.answer("web", request, in, out);
+                    }
+                }))
+                .port();
+        Started stopping = start(
+                "main",
+                hosting("chat")
+                        .andThen(
+                                config -> settings(config).putObject("timeouts").put("drain", "1h")));
+        Started peer = start("main", SECURED);
+        Waiting.routed(peer.port(), HOST, "web");
+        if (besideWebSocket) {
+            assertThat(rig.closing(new WebSocketClient(peer.port(), HOST)).echoes())
+                    .isTrue();
+        }
+
+        // The first request keeps the ports open for the second, and the second the tunnels for the last.
+        var unusedFirst = postInBackground(peer);
+        CompletableFuture<String> firstAnswer = held.take();
+        Future<Boolean> stop = stopInBackground(stopping);
+        Waiting.until("it is stopping", () -> stopping.balancer().notReady().contains("draining"));
+        var unusedSecond = postInBackground(stopping);
+        CompletableFuture<String> secondAnswer = held.take();
+        firstAnswer.complete("done");
+        Waiting.until(
+                "it has closed its ports",
+                () -> stopping.balancer().proxy().boundListeners().isEmpty());
+        Future<Reply> last = postInBackground(peer);
+        CompletableFuture<String> lastAnswer = held.take();
+        secondAnswer.complete("done");
+        try {
+            assertThatThrownBy(() -> stop.get(6, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        } finally {
+            lastAnswer.complete("done");
         }
 
         assertThat(last.get().body()).isEqualTo("done");

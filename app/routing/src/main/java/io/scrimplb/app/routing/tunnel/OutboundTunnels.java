@@ -164,11 +164,19 @@ public final class OutboundTunnels implements AutoCloseable {
 
     /** Waits up to a few seconds for the remaining requests to finish. */
     public void drain() {
-        drain(Duration.ZERO);
+        drain(Duration.ZERO, 0);
     }
 
-    /** Waits for the remaining requests to finish, for up to {@code limit} or three seconds, whichever is longer. */
-    public boolean drain(Duration limit) {
+    /**
+     * Waits for the remaining requests to finish, for up to {@code limit} or three seconds, whichever is longer.
+     *
+     * @param sessions the number of WebSockets and other streams that are not worth waiting for. A tunnel cannot tell
+     *     them from requests, so it waits until no more than this number is left
+     */
+    public boolean drain(Duration limit, int sessions) {
+        if (sessions > 0) {
+            return spoke.drain(LAST_REQUESTS) || spoke.awaitStreams(sessions, limit.minus(LAST_REQUESTS));
+        }
         return spoke.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
     }
 

@@ -435,15 +435,17 @@ public final class Announcer implements Feature, MembershipEvents {
      * <p>Such an application keeps getting new requests, so the wait for it takes only half of the time. The other half
      * is left for the last requests.
      *
-     * @return false if there is still something to wait for
+     * @return the number of those streams if nothing else is in flight, and otherwise 0
      */
-    public boolean awaitMovedClients(Duration limit) {
+    public int awaitMovedClients(Duration limit) {
         long start = System.nanoTime();
-        if (drains.await(DrainStatus::hasOnlyStreamsThatCannotMove, limit.dividedBy(2))) {
-            return true;
+        if (!drains.await(DrainStatus::hasOnlyStreamsThatCannotMove, limit.dividedBy(2))) {
+            drains.await(DrainStatus::hasOnlyNeededInFlight, limit.minusNanos(System.nanoTime() - start));
         }
-        drains.await(DrainStatus::hasOnlyNeededInFlight, limit.minusNanos(System.nanoTime() - start));
-        return drains.status().hasOnlyStreamsThatCannotMove();
+        DrainStatus left = drains.status();
+        return left.hasOnlyStreamsThatCannotMove()
+                ? left.streams().values().stream().mapToInt(Integer::intValue).sum()
+                : 0;
     }
 
     /** Returns whether the load balancers have reported that no requests are in flight. */

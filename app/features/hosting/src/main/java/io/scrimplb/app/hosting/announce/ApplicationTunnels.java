@@ -125,10 +125,11 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
      * Stops accepting new requests through the tunnels, and waits for those in flight. The timeout is {@code limit} or
      * a few seconds, whichever is longer.
      *
+     * @param sessions the number of WebSockets and other streams that are not worth waiting for
      * @return whether all requests finished in time
      */
-    public boolean drain(Duration limit) {
-        return tunnels.map(own -> own.drain(limit)).orElse(true);
+    public boolean drain(Duration limit, int sessions) {
+        return tunnels.map(own -> own.drain(limit, sessions)).orElse(true);
     }
 
     /**
