@@ -18,6 +18,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,20 @@ class ConnectionLoginTest {
                 assertThat(stranger.get("a.test", "/").text()).isEqualTo("nobody");
             }
         }
+    }
+
+    private static SSLContext serverTls() {
+        return TestAuthority.SHARED.server(TestAuthority.SHARED.ec("app.example"));
+    }
+
+    private void startWithTlsTo(HttpEndpoint endpoint) {
+        var tls = new EndpointTlsSpec(List.of(TestAuthority.SHARED.certificate()), Optional.of("app.example"), false);
+        proxy.start(SpecBuilder.web()
+                .upstream(
+                        "app",
+                        new ConnectionSpec(EndpointProtocol.HTTPS, tls, ProxyProtocol.NONE),
+                        proxy.with(endpoint).address())
+                .route("*", "/", "app"));
     }
 
     @Test
@@ -167,19 +182,30 @@ class ConnectionLoginTest {
 
     @Test
     void aLoginGoesByHttp11ToAnEndpointThatWouldRatherSpeakHttp2() throws Exception {
-        TestAuthority authority = TestAuthority.SHARED;
-        HttpEndpoint endpoint = proxy.with(HttpEndpoint.startPreferringHttp2(
-                authority.server(authority.ec("app.example")), new NtlmApplication()::handle));
-        EndpointTlsSpec tls = new EndpointTlsSpec(List.of(authority.certificate()), Optional.of("app.example"), false);
-        proxy.start(SpecBuilder.web()
-                .upstream(
-                        "app", new ConnectionSpec(EndpointProtocol.HTTPS, tls, ProxyProtocol.NONE), endpoint.address())
-                .route("*", "/", "app"));
+        startWithTlsTo(HttpEndpoint.startPreferringHttp2(serverTls(), new NtlmApplication()::handle));
         RawClient ann = proxy.client();
 
         assertThat(ann.get("a.test", "/", ANN).text()).isEqualTo("ann");
 
         assertThat(ann.get("a.test", "/").text()).isEqualTo("ann");
+    }
+
+    @Test
+    void aLoginOnATlsConnectionThatWasSharedBeforeServesNobodyElse() throws Exception {
+        NtlmApplication application = new NtlmApplication();
+        startWithTlsTo(HttpEndpoint.startSecure(serverTls(), exchange -> {
+            if (exchange.target().equals("/public")) {
+                exchange.send(200, "");
+            } else {
+                application.handle(exchange);
+            }
+        }));
+        RawClient ann = proxy.client();
+        ann.get("a.test", "/public");
+
+        assertThat(ann.get("a.test", "/", ANN).text()).isEqualTo("ann");
+
+        strangersAreNobody();
     }
 
     @ParameterizedTest

@@ -3,8 +3,10 @@ package io.scrimplb.proxy.behaviour;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
@@ -13,12 +15,16 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a filter can do with a request, whatever it is for. */
 class FilterTest {
@@ -147,5 +153,47 @@ class FilterTest {
         held.resume(request -> null);
         proxy.awaitNothingInFlight();
         assertThat(endpoint.requests()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLateDecisionAboutOneRequestDoesNotAdmitAnother(boolean clientLeaves) throws Exception {
+        proxy.filters(gate).start(SpecBuilder.webTo(endpoint.address()));
+        AutoCloseable client = sendWaiting();
+        SuspendedRequest earlier = next();
+        if (clientLeaves) {
+            client.close();
+        } else {
+            earlier.resume(request -> null);
+        }
+        await().until(() -> proxy.server().activeExchanges() == 0);
+        RawClient stranger = proxy.client().head("GET /wait HTTP/1.1", "Host: a.test");
+        SuspendedRequest later = next();
+
+        earlier.resume(request -> null);
+        later.resume(request -> LocalReply.of(403));
+
+        assertThat(stranger.response().status()).isEqualTo(403);
+    }
+
+    @Test
+    void whatAFilterHasArrangedForOneRequestDoesNotApplyToTheNext() throws Exception {
+        List<String> lastSteps = new CopyOnWriteArrayList<>();
+        Responder own = call -> call.reply(LocalReply.of(204));
+        RequestFilter arranging = request -> {
+            if (request.info().path().equals("/own")) {
+                request.respondWith(own);
+                request.runAfterFilters(filtered -> {
+                    lastSteps.add(filtered.info().path());
+                    return null;
+                });
+            }
+            return null;
+        };
+        proxy.start(SpecBuilder.webTo(endpoint.address()).filters(arranging));
+        assertThat(proxy.client().get("a.test", "/own").status()).isEqualTo(204);
+
+        assertThat(proxy.client().get("a.test", "/next").text()).startsWith("GET /next");
+        assertThat(lastSteps).containsExactly("/own");
     }
 }

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,6 +45,26 @@ class InterimResponseTest {
         assertThat(endpoint.connections())
                 .as("the head left before the body was known")
                 .isEqualTo(2);
+    }
+
+    @Test
+    void earlyHintsForOneRequestDoNotPreventTheRetryOfTheNext() throws Exception {
+        AtomicBoolean closed = new AtomicBoolean();
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
+            if (exchange.target().equals("/hinted")) {
+                exchange.raw("HTTP/1.1 103 Early Hints\r\nLink: </a.css>; rel=preload\r\n\r\n");
+            }
+            if (exchange.target().equals("/next") && closed.compareAndSet(false, true)) {
+                exchange.closeAfterwards();
+            } else {
+                exchange.send(200, "");
+            }
+        }));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient client = proxy.client();
+        assertThat(client.get("a.test", "/hinted").interim()).hasSize(1);
+
+        assertThat(client.get("a.test", "/next").status()).isEqualTo(200);
     }
 
     @Test

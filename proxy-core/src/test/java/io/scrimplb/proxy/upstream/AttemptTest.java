@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -172,6 +173,47 @@ final class AttemptTest {
 
         DetachedLoop.close(stopped);
         assertThat(retries).isCloseTo(50 + (400 + retries) / 5, within(1));
+    }
+
+    /** A deploy waits for requests, but not for streams. */
+    @Test
+    void aLongRequestDoesNotCountAsAStreamBecauseAnEarlierOneDid() {
+        Upstream upstream = upstream(queue, one);
+        attempt.setUpstream(upstream);
+        attempt.pickNext();
+        attempt.openEnded(true);
+        attempt.reset();
+
+        attempt.setUpstream(upstream);
+        attempt.pickNext();
+        attempt.updateAge(loop.now() + Duration.ofHours(1).toNanos());
+        assertThat(one.state().streams()).isZero();
+
+        attempt.reset();
+        assertThat(one.state().streams()).isZero();
+    }
+
+    @Test
+    void aRequestDoesNotStopWaitingBecauseAnEarlierOneWaitedForAWithdrawal() {
+        AtomicLong nanos = new AtomicLong();
+        Loop stopped = DetachedLoop.withClock(nanos::get);
+        Attempt each = new Attempt(stopped, new EndpointTrials());
+        each.setUpstream(upstream(queue, one));
+        each.pickNext();
+        each.end(Outcome.TIMEOUT);
+        assertThat(each.pickNext()).isNull();
+        assertThat(each.waitForWithdrawal(() -> {})).isTrue();
+        each.reset();
+        nanos.addAndGet(Duration.ofHours(1).toNanos());
+        stopped.tick();
+
+        Upstream full = upstream(queue, other);
+        other.state().attemptBegun();
+        each.setUpstream(full);
+        assertThat(each.waitForEndpoint(() -> {})).isTrue();
+
+        assertThat(each.hasWaitedForWithdrawal(full)).isFalse();
+        DetachedLoop.close(stopped);
     }
 
     @Test
