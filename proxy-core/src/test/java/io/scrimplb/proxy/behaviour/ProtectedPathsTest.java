@@ -772,6 +772,32 @@ class ProtectedPathsTest {
         assertThat(client.response().status()).isEqualTo(403);
     }
 
+    @ParameterizedTest
+    @CsvSource({"192.0.2.0/24, 403", "127.0.0.0/8, 200"})
+    void aRequestThatWaitsForItsFirstEndpointIsJudgedByTheSiblingsOnThatServer(String allowed, int status)
+            throws IOException {
+        Function<List<EndpointSpec>, SpecBuilder> siblings = endpoints -> SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints)
+                        .with(new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE))
+                        .with(rewrite("/m /")))
+                .route("*", "/m", "app")
+                .upstream(application("admin", endpoint, new AllowSpec(List.of(allowed))))
+                .route("*", "/admin", "admin");
+        proxy.start(siblings.apply(List.of()));
+
+        RawClient client = waitingRequest("/m/admin");
+        proxy.swap(siblings.apply(List.of(new EndpointSpec(endpoint.address()))));
+
+        assertThat(client.response().status()).isEqualTo(status);
+    }
+
+    @Test
+    void aProtectedPageIsProtectedUnderTheNameOfItsFile() throws IOException {
+        proxy.start(site(protection("when exact=/note"), files(endpoint, List.of(LocalContent.PAGE_SUFFIX))));
+
+        assertThat(outcome("/note.html")).isEqualTo("403");
+    }
+
     /** Two applications of a container learn its new address at different times if one of them uses its host name. */
     @ParameterizedTest
     @CsvSource({

@@ -84,6 +84,17 @@ class TreeProtectionTest {
     }
 
     @Test
+    void anExceptionForAFileHoldsAlthoughItsShorterNameIsProtected() throws IOException {
+        FilterSpec allButLogin = new ConditionalSpec(
+                Condition.ALWAYS,
+                List.of(ConditionTest.condition("exact=/login.html")),
+                new AllowSpec(List.of("192.0.2.0/24")));
+        start(List.of(allButLogin), child("a", Optional.empty()));
+
+        assertThat(status("/login.html")).isEqualTo(200);
+    }
+
+    @Test
     void aChildRefusesARewriteThatItHasNotAnnouncedYet() throws IOException {
         start(List.of(CLOSED_ADMIN), child("a", Optional.empty(), rewrite("/x", "/admin")));
 
