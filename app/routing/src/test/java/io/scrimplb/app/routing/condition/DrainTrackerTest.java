@@ -2,14 +2,21 @@ package io.scrimplb.app.routing.condition;
 
 import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
+import io.scrimplb.membership.HoldMode;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +24,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backend asks while it drains, and what it makes of the answers. */
 class DrainTrackerTest {
@@ -57,6 +69,7 @@ class DrainTrackerTest {
         assertThat(tracker.status().unreachable()).containsExactly("lb2");
         tracker.progressed(FIRST, new DrainProgress(request().number(), Map.of(), Set.of(), List.of("lb2"), Map.of()));
         assertThat(tracker.status().unreachable()).containsExactly("lb2");
+        assertThat(tracker.usage("blog").unreachable()).containsExactly("lb2");
 
         answer(FIRST, Map.of());
         assertThat(tracker.status().unreachable()).isEmpty();
@@ -109,6 +122,114 @@ class DrainTrackerTest {
     }
 
     @Test
+    void aDrainOutlastsChangesToOtherApplications() {
+        reports.drain(Optional.of("blog"));
+
+        reports.setAnnounced(List.of("blog", "wiki"));
+
+        assertThat(reports.draining()).containsExactly("blog");
+    }
+
+    @Test
+    void aDrainThatWasUndoneDoesNotReturnWithARestart(@TempDir Path state) {
+        ManualWorker disk = new ManualWorker();
+        try (SavedStates files = new SavedStates(new StateDirectory(state), name -> disk)) {
+            reports.restoreDrains(files);
+            reports.drain(Optional.of("blog"));
+            reports.drain(Optional.of("shop"));
+            reports.undrain(Optional.of("blog"));
+            disk.runDue();
+        }
+
+        ConditionReports restarted = new ConditionReports(condition -> {});
+        try (SavedStates files = new SavedStates(new StateDirectory(state), name -> new ManualWorker())) {
+            restarted.restoreDrains(files);
+        }
+
+        assertThat(restarted.draining()).containsExactly("shop");
+    }
+
+    @Test
+    void anApplicationThatIsAnnouncedAgainIsNotJudgedByItsFormerChecks() {
+        reports.setReady("shop", false);
+
+        reports.setAnnounced(List.of("blog"));
+        reports.setAnnounced(List.of("blog", "shop"));
+
+        assertThat(notReady()).isEmpty();
+    }
+
+    @Test
+    void aCheckThatFailsWhileADeployHoldsRequestsCountsNeitherThenNorAfterwards() {
+        reports.hold(Map.of("blog", HoldMode.PAUSE), Set.of());
+
+        reports.setReady("blog", false);
+        assertThat(notReady()).isEmpty();
+
+        reports.hold(Map.of(), Set.of());
+        assertThat(notReady()).isEmpty();
+    }
+
+    @Test
+    void aBackendThatHasAskedForSomethingElseStillSaysThatItLeaves() {
+        reports.drain(Optional.of("blog"));
+
+        reports.leave();
+
+        assertThat(request().leaving()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1, true", "true, 2, false", "false, 1, false"})
+    void aReplacedProcessGivesUpOnlyStreamsThatHaveNowhereElseToGo(boolean needed, int inFlight, boolean givesUp) {
+        var withOneStream = new DrainStatus(
+                Set.of(),
+                Map.of("blog", inFlight),
+                needed ? Set.of("blog") : Set.of(),
+                List.of("lb1"),
+                List.of(),
+                List.of(),
+                Map.of("blog", 1));
+
+        assertThat(withOneStream.hasOnlyStreamsThatCannotMove()).isEqualTo(givesUp);
+    }
+
+    @Test
+    void leavingBackendWaitsUntilEveryLoadBalancerHasAnswered() {
+        reports.leave();
+
+        answer(FIRST, Map.of());
+
+        assertThatLeavingWaits();
+    }
+
+    @Test
+    void leavingBackendWaitsAtFirstAlsoForAnApplicationThatRunsNowhereElse() {
+        see(FIRST);
+        reports.leave();
+
+        answer(FIRST, Map.of("blog", 1), Set.of("blog"));
+
+        assertThatLeavingWaits();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag(Part.TIMING)
+    void leavingBackendWaitsBeyondFiveSecondsIfTheApplicationRunsElsewhereOrIsTunnelled(boolean tunnelled)
+            throws InterruptedException {
+        Duration limit = Duration.ofSeconds(6);
+        see(FIRST);
+        reports.leave();
+        answer(FIRST, Map.of("blog", 1), tunnelled ? Set.of("blog") : Set.of());
+        long start = System.nanoTime();
+
+        tracker.awaitLeave(limit, () -> tunnelled);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(limit);
+    }
+
+    @Test
     void leavingBackendWaitsForRequestsInFlight() throws Exception {
         see(FIRST);
         reports.leave();
@@ -138,6 +259,20 @@ class DrainTrackerTest {
         assertThat(awaitLeave(NEVER).loadBalancers()).isEmpty();
     }
 
+    /** An interrupted thread notices its interruption only if it begins to wait. */
+    private void assertThatLeavingWaits() {
+        Thread.currentThread().interrupt();
+        try {
+            assertThatThrownBy(() -> tracker.awaitLeave(NEVER, () -> false)).isInstanceOf(InterruptedException.class);
+        } finally {
+            Thread.interrupted();
+        }
+    }
+
+    private Set<String> notReady() {
+        return told.get(told.size() - 1).notReady();
+    }
+
     private DrainStatus awaitLeave(Duration limit) {
         try {
             return tracker.awaitLeave(limit, () -> false);
@@ -151,8 +286,11 @@ class DrainTrackerTest {
     }
 
     private void answer(Member loadBalancer, Map<String, Integer> inFlight) {
-        tracker.progressed(
-                loadBalancer, new DrainProgress(request().number(), inFlight, Set.of(), List.of(), Map.of()));
+        answer(loadBalancer, inFlight, Set.of());
+    }
+
+    private void answer(Member loadBalancer, Map<String, Integer> inFlight, Set<String> needed) {
+        tracker.progressed(loadBalancer, new DrainProgress(request().number(), inFlight, needed, List.of(), Map.of()));
     }
 
     private void see(Member... loadBalancers) {

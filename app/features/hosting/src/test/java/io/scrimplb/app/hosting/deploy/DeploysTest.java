@@ -165,6 +165,15 @@ class DeploysTest {
         assertFailed(follow(Duration.ofMinutes(1)), "no response from lb2, so the command was not run");
     }
 
+    /** A load balancer goes on sending requests to a backend that has lost contact with it. */
+    @Test
+    void theCommandDoesNotRunWhileNoLoadBalancerIsInSight() {
+        host.members = List.of();
+        begin(restart());
+
+        assertFailed(follow(Duration.ofMinutes(1)), "the command was not run");
+    }
+
     @Test
     void anApplicationThatDoesNotGetHealthyIsReleasedAndTheDeployFails() {
         begin(restart());
@@ -368,6 +377,49 @@ class DeploysTest {
 
         assertFailed(follow(MOMENT), "cannot be written");
         assertThat(host.serving()).containsExactly("3000");
+    }
+
+    @Test
+    void aSwitchIsTakenBackIfTheDiskDoesNotRespond() {
+        restartWith(BLOG);
+        host.healthy.add(3001);
+        begin(to(3001));
+
+        for (long i = 0; i < ANSWER_LIMIT.plus(MOMENT).dividedBy(STEP); i++) {
+            signal(Signal.ALIVE);
+            host.pass(STEP);
+        }
+
+        assertFailed(signal(Signal.ALIVE), "the disk does not respond");
+    }
+
+    @Test
+    void aSwitchIsTakenBackIfOneLoadBalancerStaysWithTheOldTarget() {
+        host.healthy.add(3001);
+        begin(to(3001));
+        while (host.serving().contains("3000")) {
+            assertThat(follow(STEP).state()).isEqualTo(State.WORKING);
+        }
+
+        host.second.silent = true;
+
+        assertFailed(follow(ANSWER_LIMIT.plus(MOMENT)), "have not accepted the new endpoint");
+        assertThat(host.serving()).containsExactly("3000");
+    }
+
+    @Test
+    void aSwitchDoesNotEndWhileTheRequestsOfALoadBalancerAreUnknown() {
+        host.healthy.add(3001);
+        host.first.requests.put("3000", 1);
+        begin(to(3001));
+        follow(MOMENT);
+
+        host.members = List.of("lb1", "lb2", "lb3");
+        host.first.requests.clear();
+        assertThat(follow(MOMENT).state()).isEqualTo(State.WORKING);
+
+        host.members = List.of("lb1", "lb2");
+        assertThat(follow(MOMENT).state()).isEqualTo(State.DONE);
     }
 
     // ---- Canaries and roll-backs
