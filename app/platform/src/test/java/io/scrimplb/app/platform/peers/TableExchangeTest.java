@@ -7,6 +7,9 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.membership.Member;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -125,6 +128,41 @@ final class TableExchangeTest {
         start(b).diskFailure = Optional.of("full");
 
         assertThat(put(start(a), rows(1))).isEqualTo("provisional: saved on 1 of 2: lb-b cannot save it: full");
+    }
+
+    @Test
+    void aLoadBalancerThatHasNotJoinedDoesNotAcknowledgeWhatItCannotSave() {
+        Copy copy = start(a);
+        copy.diskFailure = Optional.of("full");
+        Peers peers = new Peers();
+        ManualWorker worker = new ManualWorker();
+        var unjoined = new ReplicatedTable<>(definition, copy, peers, Rosters.of(peers), worker);
+
+        CompletableFuture<Replication> result = unjoined.put(rows(1), TIMEOUT);
+        worker.runDue();
+
+        assertThat(result).isCompletedWithValueMatching(Replication::isUnsaved);
+    }
+
+    @Test
+    void rowsThatCouldNotBeWrittenCountAsSavedOnlyWhenARetryHasSucceeded() throws IOException {
+        MapStorage<Row> storage = start(a).rows;
+        fleet.run(1_000);
+        Path file = a.process().files.path("rows");
+        Files.deleteIfExists(file);
+        Path obstacle = Files.createDirectories(file.resolve("obstacle"));
+        storage.merge(rows(1));
+        fleet.run(0);
+
+        CompletableFuture<Optional<String>> whileBlocked = storage.saved();
+        fleet.run(0);
+        assertThat(whileBlocked).isCompletedWithValueMatching(Optional::isPresent);
+
+        Files.delete(obstacle);
+        Files.delete(file);
+        CompletableFuture<Optional<String>> afterwards = storage.saved();
+        fleet.run(0);
+        assertThat(afterwards).isCompletedWithValue(Optional.empty());
     }
 
     @Test
@@ -251,6 +289,21 @@ final class TableExchangeTest {
         fleet.run(1_500);
         assertThat(copies.get(a).table.isCaughtUp()).isTrue();
         assertThat(copies.get(a).rows.values()).hasSize(1);
+    }
+
+    @Test
+    void aLoadBalancerCatchesUpAfterAPauseAlsoIfAnotherOneHasBeenRestartedBefore() {
+        Copy paused = start(a);
+        start(b);
+        fleet.run(1_000);
+        b.kill();
+        start(b);
+        fleet.run(1_000);
+
+        a.freeze(20_000);
+        fleet.run(23_000);
+
+        assertThat(paused.table.isCaughtUp()).isTrue();
     }
 
     @Test

@@ -356,6 +356,23 @@ final class ContainerWatcherTest {
     }
 
     @Test
+    void aContainerThatRunsBeforeAndAfterARestartOfTheEngineIsAskedForItsAddressAgain() throws IOException {
+        listen("127.0.0.2");
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.close();
+        awaitProblem("does not respond");
+        engine.change(
+                "web-1",
+                json -> json.withObject("/NetworkSettings/Networks/bridge").put("IPAddress", "127.0.0.2"));
+        engine.listen();
+
+        await().untilAsserted(() ->
+                assertThat(applications).extracting(Application::host).containsExactly("127.0.0.2"));
+    }
+
+    @Test
     void anEngineThatStartsLaterIsFound() throws IOException {
         startWatching();
         awaitProblem("Start the engine");

@@ -223,8 +223,10 @@ final class EmbeddedStoreTest {
         join("lb-a");
 
         store.save(Edits.put(BLOG, "{}", "anna", ""));
+        store.save(Edits.put(BLOG, "{\"weight\":1}", "anna", ""));
 
         assertThat(file().resolveSibling("documents.jsonl.unreadable")).exists();
+        assertThat(file().resolveSibling("documents.jsonl.unreadable-2")).doesNotExist();
     }
 
     @Test
