@@ -36,6 +36,18 @@ class SharedServerGuardTest {
     }
 
     @Test
+    void theRouteIsAlsoClosedToARewriteThatWasAddedAfterItsProtection() {
+        Application admin = file("admin", "a.test/admin", ALLOW, 1);
+        Application api = file("api", "a.test/v1", REWRITE, 2);
+        cluster.backend("one", admin).registry.spec();
+        cluster.backend("one", api, admin).registry.spec();
+
+        cluster.backend("one", api);
+
+        assertThat(cluster.routes()).contains("8080 a.test /admin scrimp:closed-server");
+    }
+
+    @Test
     void aDefinitionThatIsHeldBackIsNotReachedThroughALaterRewriteToItsServer() {
         cluster.backend("one", file("admin", "a.test/admin", ALLOW, 1)).registry.spec();
 
