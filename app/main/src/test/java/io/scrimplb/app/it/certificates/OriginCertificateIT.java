@@ -133,8 +133,10 @@ class OriginCertificateIT {
         awaitAutomatic(running);
     }
 
+    /** Returns nothing for a host that has no certificate yet, and therefore gets that of another host. */
     private static String issuer(Running running, String host) throws IOException {
-        String script = "openssl s_client -connect 127.0.0.1:$0 -servername $1 </dev/null 2>&1 | grep ^issuer; true";
+        String script = "openssl s_client -connect 127.0.0.1:$0 -servername $1 </dev/null 2>/dev/null"
+                + " | openssl x509 -noout -issuer -checkhost $1 2>&1 | grep -z 'does match' | grep -a ^issuer; true";
         return Program.outputOf(List.of("sh", "-c", script, "" + running.httpsPort(), host), PATIENCE);
     }
 
