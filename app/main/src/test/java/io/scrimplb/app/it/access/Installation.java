@@ -90,6 +90,9 @@ final class Installation implements AutoCloseable {
     /** The documents that the operator has tried to delete at a load balancer that did not have them. */
     private final Set<String> undeleted = new HashSet<>();
 
+    /** The protected definitions that a recovery has repaired, and that no load balancer has listed since. */
+    private final List<Definition> repaired = new ArrayList<>();
+
     /** The load balancers that may not have caught up since their invitation. */
     private final Set<String> newcomers = new HashSet<>();
 
@@ -795,7 +798,9 @@ final class Installation implements AutoCloseable {
         setForAll(FILE_DEFAULTS, false);
         setForAll(SHARED_DEFAULTS, false);
         for (Definition definition : intent.definitions()) {
-            mend(definition);
+            if (mend(definition) && definition.lock().isPresent()) {
+                repaired.add(definition);
+            }
         }
         for (String site : Route.SITES) {
             sites.start(site);
@@ -852,6 +857,7 @@ final class Installation implements AutoCloseable {
         openings.check();
         unreplicated.clear();
         undeleted.clear();
+        repaired.clear();
         sites.markAllWatched();
         newcomers.clear();
         isCalm = true;
@@ -873,8 +879,12 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Runs each {@code scrimp reopen} that the status suggests, and complains if there was one. */
+    /**
+     * Runs each {@code scrimp reopen} that the status suggests, and complains if there was one. It first lets a repair
+     * arrive, because the route would be public until then.
+     */
     private Optional<String> followHints(Inspection inspection) throws Exception {
+        repaired.removeIf(definition -> inspection.applications().contains(definition.name()));
         Optional<String> complaint = Optional.empty();
         for (String balancer : members.runningBalancers()) {
             Set<String> arguments = inspection
@@ -887,6 +897,10 @@ final class Installation implements AutoCloseable {
                     .findValuesAsText("url"));
             for (String argument : arguments) {
                 complaint = Optional.of("rule 5: " + balancer + " still suggests 'scrimp reopen " + argument + "'");
+                if (repaired.stream()
+                        .anyMatch(repair -> argument.contains(repair.route().domain()))) {
+                    continue;
+                }
                 // One load balancer reopens a route for both.
                 if (balancer.equals("lb1") || argument.equals("defaults")) {
                     Route.ALL.stream()
