@@ -138,10 +138,15 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public void open(FeatureContext context) {
         context.addListener(this);
-        context.addProblems(() -> hosted.containers()
+        // Without Docker, none of the classes for containers is loaded.
+        context.addProblems(() -> hosted.containers().isEmpty() ? List.of() : problemsOfOwnContainer());
+    }
+
+    private List<Problem> problemsOfOwnContainer() {
+        return hosted.containers()
                 .flatMap(ContainerWatcher::ownContainer)
                 .map(own -> unpublishedPorts(own.networking(), control.status()))
-                .orElse(List.of()));
+                .orElse(List.of());
     }
 
     /**
