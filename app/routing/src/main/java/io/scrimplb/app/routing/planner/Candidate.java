@@ -154,6 +154,11 @@ record Candidate(
         return (application().isContainer() || isChild()) && !answers();
     }
 
+    /** Returns whether requests should wait for this container, because it does not accept connections yet. */
+    boolean isStarting() {
+        return application().isStarting() && !source().isAbsent();
+    }
+
     List<String> hosts() {
         return routes.stream()
                 .map(Route::host)

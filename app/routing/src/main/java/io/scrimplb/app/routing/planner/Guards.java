@@ -141,7 +141,7 @@ final class Guards {
     void recordServed(Route route, MergedApplication application, Set<String> absent) {
         Candidate first = application.first();
         if (!first.isProtected()
-                || first.isDormant()
+                || !isInService(first, route)
                 || application.rollout().plan().keepsWaiting(first.version())) {
             return;
         }
@@ -158,6 +158,14 @@ final class Guards {
         if (GuardRule.isRestrictedBeyondDefaults(policy, first)) {
             entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
         }
+    }
+
+    /**
+     * Visitors meet the filters of a starting container, and wait for it, so it sets a guard. It changes one only once it
+     * answers, so that the operator can go back to its predecessor.
+     */
+    private boolean isInService(Candidate served, Route route) {
+        return !served.isDormant() || (served.isStarting() && !concerns(route));
     }
 
     private static boolean isStandIn(Candidate served, Entry entry, Set<String> absent) {

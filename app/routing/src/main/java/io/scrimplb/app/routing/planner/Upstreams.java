@@ -117,9 +117,7 @@ final class Upstreams {
     }
 
     private static boolean isStarting(MergedApplication application) {
-        return application.members().stream()
-                .anyMatch(member ->
-                        member.application().isStarting() && !member.source().isAbsent());
+        return application.members().stream().anyMatch(Candidate::isStarting);
     }
 
     private static boolean usesResources(BalancePolicy policy) {

@@ -91,6 +91,36 @@ class GuardSuccessionTest {
         assertThat(run("one", admin)).isEqualTo("admin protected");
     }
 
+    private static Application starting(Application container) {
+        return container.at(
+                Application.NO_PORT,
+                NamedEndpoint.of(container.endpointName(), null).withStarting(true));
+    }
+
+    @Test
+    void aContainerGuardsItsRouteFromItsStartEvenIfItNeverAnswers() {
+        run("one", starting(container("admin", URL, ALLOW, 10)));
+        assertThat(run("one")).isEqualTo("503");
+
+        assertThat(run("one", container("admin", URL, OPEN, 11))).isEqualTo("admin open");
+    }
+
+    @Test
+    void aContainerThatHasOnlyBeenSeenStoppedGuardsNothing() {
+        run("one", stopped(container("admin", URL, ALLOW, 10)));
+
+        assertThat(run("one")).isEqualTo("site open");
+    }
+
+    @Test
+    void aSuccessorThatNeverAnswersLeavesTheGuardToItsPredecessor() {
+        Application older = container("admin", URL, ALLOW, 10);
+        run("one", older);
+        run("one", stopped(older), starting(container("admin", URL, OTHER_ALLOW, 11)));
+
+        assertThat(run("one", older)).isEqualTo("admin protected");
+    }
+
     @Test
     void servingAnOlderCopyOfAFileDoesNotLetAnotherOldCopyLiftTheGuard() {
         run("one", ADMIN);
