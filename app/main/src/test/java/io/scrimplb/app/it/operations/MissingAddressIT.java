@@ -41,7 +41,7 @@ class MissingAddressIT {
         assertThat(first.isAlive()).isTrue();
         Waiting.routed(machine.defaultPort(), "shop.test", "shop");
 
-        machine.admin().awaitStarted(first);
+        first.awaitLog("can be replaced again");
         machine.config().put("bind-address", "10.255.254.253");
         machine.start("lb", "--app", shop, "--replace");
 
@@ -60,7 +60,7 @@ class MissingAddressIT {
 
         assertThat(machine.start("lb", "--replace").awaitExit()).isEqualTo(3);
 
-        machine.admin().awaitStarted(first);
+        first.awaitLog("can be replaced again");
         assertThat(machine.run("reload")).contains("need a restart", "admin-address");
     }
 }

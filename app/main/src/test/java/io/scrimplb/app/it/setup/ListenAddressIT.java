@@ -357,10 +357,18 @@ class ListenAddressIT {
         Waiting.until("one process ends", () -> !next.isAlive() || !running.isAlive());
         if (running.isAlive()) {
             assertThat(next.awaitExit()).isNotZero();
+            Waiting.until(
+                    "it can be replaced again",
+                    () -> logged("is about to replace this one")
+                            == logged("did not replace this one") + logged("can be replaced again"));
             return next.report();
         }
         running = next;
         return "";
+    }
+
+    private long logged(String words) {
+        return running.stderr().stream().filter(line -> line.contains(words)).count();
     }
 
     private String problems() throws IOException {
