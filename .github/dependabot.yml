@@ -9,7 +9,8 @@ updates:
       netty:
         patterns: ["io.netty:*"]
       minor:
-        exclude-patterns: ["io.netty:*"]
+        # An update of JGroups may change what members send each other; see JGroupsFormatTest.
+        exclude-patterns: ["io.netty:*", "org.jgroups:*"]
         update-types: [minor, patch]
     ignore:
       # Later versions do not run on JDK 17.

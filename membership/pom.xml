@@ -21,6 +21,7 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
+    <!-- JGroups keeps its message format only within a minor version. Read JGroupsFormatTest before you upgrade it. -->
     <dependency>
       <groupId>org.jgroups</groupId>
       <artifactId>jgroups</artifactId>

@@ -25,6 +25,12 @@ final class ControlCodec {
     /** Maximum length of a cluster name. */
     static final int CLUSTER_CHARS = 256;
 
+    /**
+     * The JGroups release whose message format we use. It stays the same when the library is upgraded, because members
+     * of the first release refuse any other value.
+     */
+    private static final String MESSAGE_FORMAT = "5.5";
+
     private static final int MAX_CHAIN = 2;
     private static final int DEPTH = 4;
     private static final int STRING_CHARS = 6 * 1024;
@@ -113,17 +119,16 @@ final class ControlCodec {
             return new HelloJson(
                     "hello",
                     List.of(supported.least(), supported.greatest()),
-                    supported.stream(),
+                    MESSAGE_FORMAT,
                     hello.cluster(),
                     hello.self());
         }
 
         ControlMessage toMessage() {
-            if (versions.size() != 2 || stream.length() > FIELD_NAME_CHARS) {
+            if (versions.size() != 2) {
                 throw new IllegalArgumentException("malformed versions");
             }
-            return new ControlMessage.Hello(
-                    new ProtocolVersions(versions.get(0), versions.get(1), stream), cluster, member);
+            return new ControlMessage.Hello(new ProtocolVersions(versions.get(0), versions.get(1)), cluster, member);
         }
     }
 }

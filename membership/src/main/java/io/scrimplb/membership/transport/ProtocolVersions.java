@@ -1,25 +1,23 @@
 package io.scrimplb.membership.transport;
 
-import org.jgroups.Version;
-
 /**
- * The range of cluster protocol versions that a member supports. Two members are compatible if their ranges overlap and
- * their JGroups versions differ at most in the patch level. They use the highest common protocol version.
+ * The range of cluster protocol versions that a member supports. Two members are compatible if their ranges overlap.
+ * They use the highest common version.
+ *
+ * <p>The version of JGroups plays no part. JGroups promises the same message format only within a minor version (see
+ * {@code org.jgroups.Version#isBinaryCompatible}), and checks that in {@code TP.receive} and in its own connections,
+ * which {@link NettyTransport} does not use. The format of JGroups' messages is therefore part of our protocol, and
+ * {@code JGroupsFormatTest} pins it.
  *
  * @param least the lowest supported protocol version
  * @param greatest the highest supported protocol version
- * @param stream the JGroups version
  */
-public record ProtocolVersions(int least, int greatest, String stream) {
-    /**
-     * The supported cluster protocol versions.
-     */
-    public static final ProtocolVersions OWN = new ProtocolVersions(5, 5, Version.printVersion());
+public record ProtocolVersions(int least, int greatest) {
+    /** The supported cluster protocol versions. */
+    public static final ProtocolVersions OWN = new ProtocolVersions(5, 5);
 
     boolean compatibleWith(ProtocolVersions other) {
-        return least <= other.greatest
-                && other.least <= greatest
-                && majorMinor(stream).equals(majorMinor(other.stream));
+        return least <= other.greatest && other.least <= greatest;
     }
 
     /** Returns the highest version that both sides support. */
@@ -27,15 +25,9 @@ public record ProtocolVersions(int least, int greatest, String stream) {
         return Math.min(greatest, other.greatest);
     }
 
-    private static String majorMinor(String version) {
-        String[] parts = version.split("\\.", -1);
-        return parts.length < 2 ? version : parts[0] + "." + parts[1];
-    }
-
     /** Returns a description for messages to the operator. */
     @Override
     public String toString() {
-        return (least == greatest ? "version " + least : "versions " + least + " to " + greatest) + " over JGroups "
-                + stream;
+        return least == greatest ? "version " + least : "versions " + least + " to " + greatest;
     }
 }

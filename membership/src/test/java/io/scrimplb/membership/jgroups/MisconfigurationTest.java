@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 /** A member that cannot join logs the reason, in one line and once. */
 class MisconfigurationTest extends ClusterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-    private static final ProtocolVersions NEXT = new ProtocolVersions(
-            ProtocolVersions.OWN.greatest() + 1, ProtocolVersions.OWN.greatest() + 2, ProtocolVersions.OWN.stream());
+    private static final ProtocolVersions NEXT =
+            new ProtocolVersions(ProtocolVersions.OWN.greatest() + 1, ProtocolVersions.OWN.greatest() + 2);
 
     private final List<AutoCloseable> sockets = new ArrayList<>();
     private final ClusterSecret secret = ClusterSecret.generate();
@@ -195,13 +195,10 @@ class MisconfigurationTest extends ClusterTest {
         Node newer = start(
                 spec(Role.LOAD_BALANCER, "newer"),
                 null,
-                new ProtocolVersions(1, ProtocolVersions.OWN.greatest() + 1, ProtocolVersions.OWN.stream()),
+                new ProtocolVersions(1, ProtocolVersions.OWN.greatest() + 1),
                 seeds);
         Node patched = start(
-                spec(Role.BACKEND, "patched"),
-                null,
-                new ProtocolVersions(1, ProtocolVersions.OWN.greatest(), ProtocolVersions.OWN.stream() + ".9"),
-                seeds);
+                spec(Role.BACKEND, "patched"), null, new ProtocolVersions(1, ProtocolVersions.OWN.greatest()), seeds);
         awaitMembers(3, old, newer, patched);
 
         patched.membership().announce(announcement(1, "blog"));

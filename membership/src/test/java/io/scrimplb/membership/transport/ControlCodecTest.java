@@ -35,8 +35,7 @@ class ControlCodecTest {
 
     @Test
     void helloIsDecodedAsEncoded() throws Exception {
-        ControlMessage.Hello hello =
-                new ControlMessage.Hello(new ProtocolVersions(1, 3, "5.5.7"), "ein \u00e4 Cluster", SELF);
+        ControlMessage.Hello hello = new ControlMessage.Hello(new ProtocolVersions(1, 3), "ein \u00e4 Cluster", SELF);
         assertThat(again(hello)).isEqualTo(hello);
     }
 
@@ -74,19 +73,25 @@ class ControlCodecTest {
 
     @Test
     void aMemberThatMayForwardAForgedScriptContextCannotJoin() {
-        ProtocolVersions older = new ProtocolVersions(3, 3, ProtocolVersions.OWN.stream());
+        ProtocolVersions older = new ProtocolVersions(3, 3);
 
         assertThat(ProtocolVersions.OWN.compatibleWith(older)).isFalse();
     }
 
-    /** Another minor version of JGroups would end this, so it has to wait for 2.0. */
-    @Test
-    void aMemberOfTheFirstReleaseCanJoin() throws Exception {
-        var hello = (ControlMessage.Hello)
-                decode("{\"type\":\"hello\",\"versions\":[5,5],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
-                        + MEMBER + "}");
+    @ParameterizedTest
+    @ValueSource(strings = {"5.5.7", "5.5", "5.6.0"})
+    void aMemberOfTheFirstReleaseCanJoinWhicheverJGroupsItNames(String jgroups) throws Exception {
+        var hello = (ControlMessage.Hello) decode("{\"type\":\"hello\",\"versions\":[5,5],\"stream\":\"" + jgroups
+                + "\",\"cluster\":\"scrimp\",\"member\":" + MEMBER + "}");
 
         assertThat(ProtocolVersions.OWN.compatibleWith(hello.versions())).isTrue();
+    }
+
+    @Test
+    void helloNamesTheMessageFormatThatTheFirstReleaseRequires() {
+        byte[] hello = ControlCodec.encode(new ControlMessage.Hello(ProtocolVersions.OWN, "scrimp", SELF));
+
+        assertThat(new String(hello, StandardCharsets.UTF_8)).contains("\"stream\":\"5.5\"");
     }
 
     @Test

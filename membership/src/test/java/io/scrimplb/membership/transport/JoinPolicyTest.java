@@ -22,7 +22,7 @@ class JoinPolicyTest {
     private static final Instant NOW = Instant.parse("2026-11-26T12:00:00Z");
     private static final UUID OWN = MemberAddress.id(new UUID(1, 1), Role.LOAD_BALANCER);
     private static final UUID KEY = new UUID(77, 78);
-    private static final ProtocolVersions VERSIONS = new ProtocolVersions(2, 4, "5.5.7.Final");
+    private static final ProtocolVersions VERSIONS = new ProtocolVersions(2, 4);
 
     private final JoinPolicy policy =
             new JoinPolicy("test", VERSIONS, () -> self(OWN, Role.LOAD_BALANCER), Clock.fixed(NOW, ZoneOffset.UTC));
@@ -64,18 +64,12 @@ class JoinPolicyTest {
     @Test
     void incompatibleVersionsAreRefusedWithOurs() throws Exception {
         ControlMessage.Self backend = self(MemberAddress.id(KEY, Role.BACKEND), Role.BACKEND);
-        for (ProtocolVersions other : new ProtocolVersions[] {
-            new ProtocolVersions(5, 9, "5.5.7.Final"), new ProtocolVersions(0, 1, "5.5.7.Final"),
-                    new ProtocolVersions(2, 4, "5.6.0.Final"),
-            new ProtocolVersions(2, 4, "6.5.7"), new ProtocolVersions(2, 4, ""), new ProtocolVersions(4, 2, "nonsense")
-        }) {
+        for (ProtocolVersions other : new ProtocolVersions[] {new ProtocolVersions(5, 9), new ProtocolVersions(0, 1)}) {
             JoinPolicy.Decision decision = policy.decide(hello(other, "test", backend), null);
             assertThat(decision.refusal()).as(other.toString()).isEqualTo(RefusalReason.OTHER_VERSION);
-            assertThat(decision.detail()).contains("2 to 4", "5.5.7");
+            assertThat(decision.detail()).contains("2 to 4");
         }
-        for (ProtocolVersions other :
-                new ProtocolVersions[] {new ProtocolVersions(4, 9, "5.5.0"), new ProtocolVersions(1, 2, "5.5.99.Final")
-                }) {
+        for (ProtocolVersions other : new ProtocolVersions[] {new ProtocolVersions(4, 9), new ProtocolVersions(1, 2)}) {
             assertThat(policy.decide(hello(other, "test", backend), null).refusal())
                     .isNull();
         }
