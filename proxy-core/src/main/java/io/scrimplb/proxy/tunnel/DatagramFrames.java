@@ -22,10 +22,7 @@ import org.jspecify.annotations.Nullable;
  * sent promptly are dropped. Confined to the stream's event loop.
  */
 final class DatagramFrames extends ChannelInboundHandlerAdapter implements DatagramLink.Carrier {
-    /**
-     * The HTTP method that opens a tunnel stream for UDP. It differs from the CONNECT used for TCP, so that an older
-     * backend without UDP support refuses the stream instead of treating it as TCP.
-     */
+    /** The HTTP method that opens a tunnel stream for UDP. */
     static final String METHOD = "CONNECT-UDP";
 
     /**

@@ -39,7 +39,6 @@ final class HubConnection extends TunnelConnection {
     private int nextId = 1;
     private int controlFrames;
     private boolean retired;
-    private boolean backendAllowsIdlePings;
 
     /** @param changed called when the connection becomes ready, and when it stops accepting new streams */
     HubConnection(Channel channel, Consumer<HubConnection> changed) {
@@ -142,7 +141,7 @@ final class HubConnection extends TunnelConnection {
     long idlePingMillis() {
         // Keep the timer at full speed after a burst of pings. The rate limit allows one ping per timer tick, so a
         // slower timer could make normal pings look like a flood.
-        return backendAllowsIdlePings && !retired && controlFrames <= 1 ? IDLE_PING_MILLIS : 0;
+        return slot >= 0 && !retired && controlFrames <= 1 ? IDLE_PING_MILLIS : 0;
     }
 
     private void asked() {
@@ -164,7 +163,6 @@ final class HubConnection extends TunnelConnection {
                 return;
             }
             slot = said;
-            backendAllowsIdlePings = theirs.containsKey(IDLE_PING_SETTING);
             changed.accept(this);
         }
     }

@@ -106,7 +106,6 @@ final class SpokeConnection extends TunnelConnection {
     private static Http2Settings settingsOf(int slot) {
         Http2Settings settings = new Http2Settings().maxConcurrentStreams(MAX_STREAMS);
         settings.put(SLOT_SETTING, Long.valueOf(slot));
-        settings.put(IDLE_PING_SETTING, Long.valueOf(1));
         return settings;
     }
 

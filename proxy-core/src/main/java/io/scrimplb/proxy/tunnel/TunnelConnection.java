@@ -41,12 +41,6 @@ abstract class TunnelConnection {
     static final char SLOT_SETTING = 0xf5c0;
 
     /**
-     * A custom HTTP/2 setting sent by backends. It allows the load balancer to ping less often while the connection has
-     * no streams.
-     */
-    static final char IDLE_PING_SETTING = 0xf5c8;
-
-    /**
      * The request header with a number that stands for a stream's client. A backend that runs out of memory or streams
      * needs it to find the client that holds the most.
      */

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The pings on a connection without streams. */
 final class RestingConnectionTest {
     private static final String SLOT = "f5c000000000";
-    private static final String RESTS = "f5c800000001";
     private static final String PING = "0000000000000000";
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
@@ -33,7 +32,7 @@ final class RestingConnectionTest {
 
     @Test
     void aBackendThatPingsNowAndThenGetsNoPingsAndKeepsItsConnection() {
-        open(SLOT + RESTS);
+        open();
 
         for (int i = 0; i < 2 * HubConnection.MAX_CONTROL_FRAMES; i++) {
             assertThat(writesIn(25, true)).isZero();
@@ -47,7 +46,7 @@ final class RestingConnectionTest {
 
     @Test
     void pingsThatComeInPairsDoNotAddUpOverManyRests() {
-        open(SLOT + RESTS);
+        open();
 
         for (int i = 0; i < 2 * HubConnection.MAX_CONTROL_FRAMES; i++) {
             writesIn(25, true);
@@ -61,7 +60,7 @@ final class RestingConnectionTest {
     @ParameterizedTest
     @CsvSource({"2, true", "3, false"})
     void aBackendMayPingTwiceASecond(int perSecond, boolean staysOpen) {
-        open(SLOT);
+        open();
 
         for (int second = 0; second < 2 * HubConnection.MAX_CONTROL_FRAMES && channel.isOpen(); second++) {
             writesIn(1, true);
@@ -75,15 +74,16 @@ final class RestingConnectionTest {
     }
 
     @Test
-    void aBackendOfAnOlderVersionGetsAPingEverySecond() {
-        open(SLOT);
+    void aConnectionWithAStreamGetsAPingEverySecond() {
+        open();
+        connection.add(1);
 
         assertThat(writesIn(20, true)).isEqualTo(20);
     }
 
     @Test
     void aStreamEndsTheRest() {
-        open(SLOT + RESTS);
+        open();
         writesIn(5, true);
 
         connection.add(1);
@@ -94,7 +94,7 @@ final class RestingConnectionTest {
 
     @Test
     void aStreamOnAConnectionThatBrokeDuringItsRestBlamesTheTunnelAndNotTheEndpoint() {
-        open(SLOT + RESTS);
+        open();
         writesIn(5, true);
         TunnelStream stream = new TunnelStream(null, channel.eventLoop());
         stream.begin(connection.add(1));
@@ -109,7 +109,7 @@ final class RestingConnectionTest {
 
     @Test
     void aConnectionThatBreaksDuringItsRestIsClosedWithinAMinute() {
-        open(SLOT + RESTS);
+        open();
 
         writesIn(60, false);
 
@@ -134,7 +134,8 @@ final class RestingConnectionTest {
 
     @Test
     void aSilentBackendIsSuspectedWithinThreeSecondsAndCutAfterFifteen() {
-        open(SLOT);
+        open();
+        connection.add(1);
 
         writesIn(2, false);
         assertThat(connection.isUnresponsive()).isFalse();
@@ -148,7 +149,7 @@ final class RestingConnectionTest {
 
     @Test
     void theLoadBalancerPingsARestingConnectionAfter35Seconds() {
-        open(SLOT + RESTS);
+        open();
 
         assertThat(writesIn(35, true)).isZero();
         assertThat(writesIn(1, true)).isOne();
@@ -172,10 +173,10 @@ final class RestingConnectionTest {
         }
     }
 
-    private void open(String settings) {
+    private void open() {
         channel.freezeTime();
         connection = new HubConnection(channel, changed -> {});
-        send(Http2FrameTypes.SETTINGS, 0, settings);
+        send(Http2FrameTypes.SETTINGS, 0, SLOT);
         channel.releaseOutbound();
     }
 
