@@ -62,6 +62,8 @@
     <nullaway.version>0.14.4</nullaway.version>
     <!-- Arguments for the compiler, which refuses an empty one. The profile "lint" turns Error Prone and NullAway on. -->
     <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
+    <!-- What Spotless formats in each module. .ci/lint-java sets it to the programs outside the modules. -->
+    <scrimp.format.files>src/*/java/**/*.java</scrimp.format.files>
     <!--
       Can be overridden by a module or on the command line. The quick compiler alone (TieredStopAtLevel) saves two fifths of the
       processor time: most classes run too briefly for the optimising one to pay. Every Netty buffer is tracked. To see where a
@@ -467,7 +469,7 @@
           </configuration>
           <executions>
             <execution>
-              <!-- Without Error Prone: it would check nothing of the tests, but take its time to start. -->
+              <!-- Without Error Prone: .ci/lint-java runs it on the tests that are not in .ci/exempt. -->
               <id>default-testCompile</id>
               <configuration>
                 <compilerArgs combine.self="override">
@@ -566,7 +568,7 @@
         <configuration>
           <java>
             <includes>
-              <include>src/*/java/**/*.java</include>
+              <include>${scrimp.format.files}</include>
             </includes>
             <!-- It also removes unused imports. -->
             <palantirJavaFormat>
@@ -638,7 +640,7 @@
       <id>lint</id>
       <properties>
         <scrimp.error-prone.checks>-XepDisableAllWarnings</scrimp.error-prone.checks>
-        <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
+        <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
       </properties>
       <build>
         <pluginManagement>
@@ -662,7 +664,36 @@
             </plugin>
           </plugins>
         </pluginManagement>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- For .ci/lint-java. -->
+                <id>test-classpath</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/test-classpath</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Lets .ci/lint-java ask for the jars of Error Prone. Not for a build. -->
+      <id>error-prone-classpath</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_core</artifactId>
+          <version>${error-prone.version}</version>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see app/docs/development/testing.md. -->

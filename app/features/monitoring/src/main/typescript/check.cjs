@@ -1,4 +1,4 @@
-// Checks the types in the JSDoc comments of the console. .ci/lint-console installs the libraries and runs this script.
+// Checks the types in the JSDoc comments of the console. .ci/lint-javascript installs the libraries and runs it.
 //
 //   node check.cjs OPENAPI_FILE...
 //
