@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * An IP address or an IP network.
@@ -14,8 +13,6 @@ import java.util.regex.Pattern;
  * @param prefixLength 0 to 32 for IPv4, 0 to 128 for IPv6
  */
 public record AddressRange(InetAddress network, int prefixLength) {
-    private static final Pattern PREFIX = Pattern.compile("0|[1-9][0-9]{0,2}");
-
     public AddressRange {
         byte[] bytes = network.getAddress();
         if (prefixLength < 0 || prefixLength > bytes.length * Byte.SIZE) {
@@ -29,25 +26,20 @@ public record AddressRange(InetAddress network, int prefixLength) {
     }
 
     /**
-     * Parses a network such as {@code 10.0.0.0/24} or {@code fd00::/8}, or a single address. Returns empty for any
-     * other text.
+     * Decodes what {@link #toString} wrote into a certificate, a message or a file. Returns empty for any other text,
+     * even another spelling of a network. What people write is parsed by the proxy's {@code IpNetwork}.
      */
-    public static Optional<AddressRange> parse(String text) {
-        int slash = text.indexOf('/');
-        // Reject addresses with a zone such as %eth0, because a zone has no meaning on other hosts.
-        Optional<InetAddress> address =
-                text.indexOf('%') < 0 ? IpLiteral.parse(slash < 0 ? text : text.substring(0, slash)) : Optional.empty();
-        if (address.isEmpty()) {
+    public static Optional<AddressRange> decode(String text) {
+        String[] parts = text.split("/", 2);
+        try {
+            return IpLiteral.parse(parts[0])
+                    .map(address -> new AddressRange(
+                            address,
+                            parts.length == 1 ? address.getAddress().length * Byte.SIZE : Integer.parseInt(parts[1])))
+                    .filter(range -> range.toString().equals(text));
+        } catch (IllegalArgumentException invalidPrefix) {
             return Optional.empty();
         }
-        int bits = address.get().getAddress().length * Byte.SIZE;
-        if (slash < 0) {
-            return Optional.of(new AddressRange(address.get(), bits));
-        }
-        String prefix = text.substring(slash + 1);
-        return PREFIX.matcher(prefix).matches() && Integer.parseInt(prefix) <= bits
-                ? Optional.of(new AddressRange(address.get(), Integer.parseInt(prefix)))
-                : Optional.empty();
     }
 
     /** Returns whether an address is in this range. An IPv4 address never matches an IPv6 range, and vice versa. */
@@ -86,6 +78,6 @@ public record AddressRange(InetAddress network, int prefixLength) {
 
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
     static AddressRange fromJson(String text) {
-        return parse(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
+        return decode(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
     }
 }

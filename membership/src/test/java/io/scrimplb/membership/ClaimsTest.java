@@ -100,7 +100,7 @@ class ClaimsTest {
     }
 
     private static AddressRange range(String text) {
-        return AddressRange.parse(text).orElseThrow();
+        return AddressRange.decode(text).orElseThrow();
     }
 
     private static InetAddress address(String text) {

@@ -200,7 +200,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
         List<AddressRange> addresses = new ArrayList<>();
         for (String range : fields.addresses()) {
-            addresses.add(AddressRange.parse(range).orElseThrow(() -> malformed("has a malformed address")));
+            addresses.add(AddressRange.decode(range).orElseThrow(() -> malformed("has a malformed address")));
         }
         Claims claims = new Claims(Objects.requireNonNull(fields.domains()), ports, addresses);
         Optional<String> broken = broken(claims);

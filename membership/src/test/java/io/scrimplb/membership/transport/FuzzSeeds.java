@@ -132,7 +132,7 @@ final class FuzzSeeds {
                 new Claims(
                         List.of(),
                         List.of(),
-                        List.of(AddressRange.parse("10.0.0.0/24").orElseThrow())))) {
+                        List.of(AddressRange.decode("10.0.0.0/24").orElseThrow())))) {
             seeds.add(JoinToken.create(secret, Role.BACKEND, claims, Instant.parse("2026-12-01T00:00:00Z"))
                     .reveal()
                     .getBytes(StandardCharsets.UTF_8));

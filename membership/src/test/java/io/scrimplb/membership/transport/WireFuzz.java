@@ -50,8 +50,8 @@ public final class WireFuzz {
             List.of("*.example.com"),
             List.of(PortRange.of(443)),
             List.of(
-                    AddressRange.parse("10.0.0.0/24").orElseThrow(),
-                    AddressRange.parse("fd00::7").orElseThrow()));
+                    AddressRange.decode("10.0.0.0/24").orElseThrow(),
+                    AddressRange.decode("fd00:0:0:0:0:0:0:7").orElseThrow()));
     private static final Grant TOKEN = new Grant(Optional.of(Role.BACKEND), CLAIMS, Optional.of(Instant.EPOCH));
     private static final Optional<InetAddress> SEEN = Optional.of(InetAddress.getLoopbackAddress());
     private static final WireCodec CODEC = new WireCodec();

@@ -22,7 +22,7 @@ public final class SampleCertificates {
         Claims claims = new Claims(
                 List.of("*.example.com", "blog.example.org"),
                 List.of(new PortRange(443, 8_999)),
-                List.of(AddressRange.parse("10.0.0.0/24").orElseThrow()));
+                List.of(AddressRange.decode("10.0.0.0/24").orElseThrow()));
         Grant limited =
                 new Grant(Optional.of(Role.BACKEND), claims, Optional.of(Instant.parse("2026-12-01T00:00:00Z")));
         return List.of(

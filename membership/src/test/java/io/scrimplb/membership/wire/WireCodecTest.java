@@ -50,7 +50,7 @@ class WireCodecTest {
                         seen(new Claims(
                                 List.of("*", "*.example.com", "example.org"),
                                 List.of(PortRange.of(443), new PortRange(8000, 8999)),
-                                List.of(range("10.0.0.0/24"), range("203.0.113.7"), range("fd00::/8"))))),
+                                List.of(range("10.0.0.0/24"), range("203.0.113.7"), range("fd00:0:0:0:0:0:0:0/8"))))),
                 new WireMessage.RelayedAnnouncement(
                         ID,
                         announcement,
@@ -316,7 +316,7 @@ class WireCodecTest {
                         .mapToObj(i -> new PortRange(10_000 + i, 60_000 + i))
                         .toList(),
                 IntStream.range(0, Claims.MAX_ENTRIES)
-                        .mapToObj(i -> range("ffff:ffff:ffff:ffff:ffff:ffff:ffff:f" + (100 + i) + "/127"))
+                        .mapToObj(i -> range("ffff:ffff:ffff:ffff:ffff:ffff:f" + (100 + i) + ":fffe/127"))
                         .toList());
     }
 
@@ -325,7 +325,7 @@ class WireCodecTest {
     }
 
     private static AddressRange range(String text) {
-        return AddressRange.parse(text).orElseThrow();
+        return AddressRange.decode(text).orElseThrow();
     }
 
     private DecodedMessage decode(String json) {

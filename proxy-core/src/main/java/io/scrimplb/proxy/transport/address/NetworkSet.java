@@ -4,15 +4,12 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * An immutable set of IP networks. An IPv4 network takes 5 bytes and an IPv6 network 17, also while the set is being
  * built. A lookup is a binary search.
  */
 public final class NetworkSet {
-    private static final Pattern PREFIX_LENGTH = Pattern.compile("[0-9]{1,3}");
-
     public static final NetworkSet NONE = new NetworkSet(new Table(4), new Table(16));
 
     /** Contains every address. */
@@ -72,22 +69,10 @@ public final class NetworkSet {
          * @throws IllegalArgumentException if the text is invalid; the message quotes the text
          */
         public Builder add(String cidr) {
-            int slash = cidr.indexOf('/');
-            String literal = slash < 0 ? cidr : cidr.substring(0, slash);
-            InetAddress parsed = NetUtil.createInetAddressFromIpAddressString(literal);
-            if (parsed == null) {
-                throw new IllegalArgumentException("not a network in CIDR form: " + cidr);
-            }
-            byte[] address = parsed.getAddress();
-            int bits = address.length * 8;
-            if (slash >= 0) {
-                String prefix = cidr.substring(slash + 1);
-                bits = PREFIX_LENGTH.matcher(prefix).matches() ? Integer.parseInt(prefix) : -1;
-            }
-            if (bits < 0 || bits > address.length * 8) {
-                throw new IllegalArgumentException("invalid prefix length: " + cidr);
-            }
-            (address.length == 4 ? ipv4 : ipv6).add(address, bits);
+            IpNetwork network = IpNetwork.parse(cidr)
+                    .orElseThrow(() -> new IllegalArgumentException("not a network in CIDR form: " + cidr));
+            byte[] address = network.address().getAddress();
+            (address.length == 4 ? ipv4 : ipv6).add(address, network.prefixLength());
             return this;
         }
 

@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.TunnelMode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,7 +44,7 @@ final class OfferedApplicationsTest {
             new WatchedHosts(
                     this::lookUp,
                     OfferedApplications::chooseAddress,
-                    address -> AddressRange.parse("127.17.0.0/16").filter(network -> network.contains(address)),
+                    address -> NetworkTypes.network("127.17.0.0/16").filter(network -> network.contains(address)),
                     lookups,
                     Runnable::run,
                     Runnable::run),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.proxy.transport.address.IpNetwork;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
@@ -80,7 +81,7 @@ public final class NetworkTypes {
 
     public static final ScalarType<AddressRange> NETWORK = new ScalarType<>(
             "network",
-            text -> AddressRange.parse(text)
+            text -> network(text)
                     .orElseThrow(() -> new BadValueException(
                             "must be a network such as 10.0.0.0/8 or fd00::/8, not " + QuotedText.quote(text))));
 
@@ -145,6 +146,11 @@ public final class NetworkTypes {
     });
 
     private NetworkTypes() {}
+
+    /** Parses a network or a single address as {@link IpNetwork#parse} does. Returns empty for any other text. */
+    public static Optional<AddressRange> network(String text) {
+        return IpNetwork.parse(text).map(network -> new AddressRange(network.address(), network.prefixLength()));
+    }
 
     /** Returns whether the host is {@code localhost} or a loopback address. Performs no DNS lookup. */
     public static boolean isLoopback(String host) {

@@ -60,7 +60,7 @@ public final class TokenFlags {
     public static List<AddressRange> addresses(String text) {
         Set<AddressRange> addresses = new LinkedHashSet<>();
         for (String address : elements(text, "; omit the flag to allow only the address of the backend")) {
-            addresses.add(AddressRange.parse(address)
+            addresses.add(NetworkTypes.network(address)
                     .orElseThrow(() -> new IllegalArgumentException(
                             "must be an address or a network such as 10.0.0.7 or 10.0.0.0/24, not "
                                     + QuotedText.quote(address))));

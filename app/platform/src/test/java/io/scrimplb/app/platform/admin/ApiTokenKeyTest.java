@@ -3,7 +3,7 @@ package io.scrimplb.app.platform.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.membership.AddressRange;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -26,7 +26,7 @@ class ApiTokenKeyTest {
             new Claims(
                     List.of("*.example.com", "example.org"),
                     List.of(PortRange.of(443), new PortRange(8000, 8999)),
-                    List.of(AddressRange.parse("10.0.0.0/24").orElseThrow())),
+                    List.of(NetworkTypes.network("10.0.0.0/24").orElseThrow())),
             END);
 
     @Test

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.loss;
 
 import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.membership.AddressRange;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -56,7 +56,7 @@ record Check(Kind kind, Scope when, List<Scope> unless) {
         }
         if (filter instanceof AllowSpec allow) {
             boolean admitsEverybody = allow.networks().stream()
-                    .flatMap(network -> AddressRange.parse(network).stream())
+                    .flatMap(network -> NetworkTypes.network(network).stream())
                     .anyMatch(network -> network.prefixLength() == 0);
             return admitsEverybody ? Optional.empty() : Optional.of(Kind.ALLOW_LIST);
         }

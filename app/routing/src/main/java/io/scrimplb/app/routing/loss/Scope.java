@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.loss;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
@@ -122,8 +123,8 @@ record Scope(Map<String, List<String>> limits) {
     }
 
     private static boolean includesNetwork(String outer, String inner) {
-        AddressRange wide = AddressRange.parse(outer).orElse(null);
-        AddressRange narrow = AddressRange.parse(inner).orElse(null);
+        AddressRange wide = NetworkTypes.network(outer).orElse(null);
+        AddressRange narrow = NetworkTypes.network(inner).orElse(null);
         return wide != null
                 && narrow != null
                 && wide.prefixLength() <= narrow.prefixLength()

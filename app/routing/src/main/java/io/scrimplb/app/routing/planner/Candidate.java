@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -105,7 +106,7 @@ record Candidate(
                 conditional.unless().forEach(exemption -> networks.addAll(exemption.clients()));
             }
         }
-        return networks.stream().flatMap(network -> AddressRange.parse(network).stream());
+        return networks.stream().flatMap(network -> NetworkTypes.network(network).stream());
     }
 
     /** Returns whether the endpoint is a child load balancer, which applies the application's own filters itself. */

@@ -5,9 +5,9 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.SharedServer;
@@ -114,7 +114,7 @@ public final class Plan {
                 && application(name).stream()
                         .flatMap(application -> application.first().admittedNetworks())
                         .anyMatch(admitted -> settings.lostProxies().stream()
-                                .flatMap(proxy -> AddressRange.parse(proxy).stream())
+                                .flatMap(proxy -> NetworkTypes.network(proxy).stream())
                                 .anyMatch(admitted::overlaps));
     }
 

@@ -14,6 +14,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.registry.Definitions;
@@ -23,7 +24,6 @@ import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.Json;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
@@ -675,7 +675,7 @@ class GuardsTest {
     @Test
     void anAddressOnAContainerNetworkIsUsedOnlyWhileItsMachineIsPresent() {
         var endpoint = NamedEndpoint.of("admin", null)
-                .at("10.0.0.77", AddressRange.parse("10.0.0.0/24").orElseThrow());
+                .at("10.0.0.77", NetworkTypes.network("10.0.0.0/24").orElseThrow());
         Application application = container("admin", URL, OPEN, 1).at(3000, endpoint);
         assertThat(run("one", application)).isEqualTo("admin open");
 

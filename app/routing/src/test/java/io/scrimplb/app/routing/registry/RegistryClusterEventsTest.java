@@ -9,9 +9,9 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -292,7 +292,7 @@ class RegistryClusterEventsTest {
     @Test
     void aHostOnAContainerNetworkIsNotUsedUntilItsBackendHasAnnouncedItAgain() {
         NamedEndpoint host = NamedEndpoint.of("shop:3000", null)
-                .at("10.0.0.77", AddressRange.parse("10.0.0.0/24").orElseThrow());
+                .at("10.0.0.77", NetworkTypes.network("10.0.0.0/24").orElseThrow());
         Application shop =
                 Definitions.file("shop", "shop.test/", Definitions.OPEN, 0).at(3000, host);
         Announcement announcement = new Announcement(2, null, List.of(shop));

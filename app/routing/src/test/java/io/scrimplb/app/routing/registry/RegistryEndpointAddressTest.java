@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
@@ -214,8 +215,8 @@ class RegistryEndpointAddressTest {
                 TOKEN.domains(),
                 TOKEN.ports(),
                 List.of(
-                        AddressRange.parse("10.0.0.0/24").orElseThrow(),
-                        AddressRange.parse(TestCluster.OWN_HOST).orElseThrow()));
+                        NetworkTypes.network("10.0.0.0/24").orElseThrow(),
+                        NetworkTypes.network(TestCluster.OWN_HOST).orElseThrow()));
         cluster.backendAt("web", "10.0.0.7", "192.0.2.1");
         cluster.announceAt("web", named, "10.0.0.9", http("blog", "a.test"));
         assertThat(address("blog")).isEqualTo("10.0.0.9");
@@ -232,7 +233,7 @@ class RegistryEndpointAddressTest {
         Claims named = new Claims(
                 TOKEN.domains(),
                 TOKEN.ports(),
-                List.of(AddressRange.parse("10.0.0.0/24").orElseThrow()));
+                List.of(NetworkTypes.network("10.0.0.0/24").orElseThrow()));
         cluster.backendAt("web", "10.0.0.7", "192.0.2.1");
         cluster.limited("web", named, http("blog", "a.test"));
         assertThat(address("blog")).isEqualTo("10.0.0.7");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
-import io.scrimplb.membership.AddressRange;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -118,7 +118,7 @@ final class RegistryEndpointsTest {
                 new NamedEndpoint(
                         "web",
                         "172.17.0.2",
-                        AddressRange.parse("172.17.0.0/16").orElseThrow(),
+                        NetworkTypes.network("172.17.0.0/16").orElseThrow(),
                         false,
                         false,
                         false,

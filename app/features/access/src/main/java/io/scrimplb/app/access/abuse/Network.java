@@ -3,11 +3,11 @@ package io.scrimplb.app.access.abuse;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.transport.address.IpNetwork;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -54,19 +54,13 @@ public record Network(long high, long low, int length) implements Comparable<Net
      * @throws IllegalArgumentException if it cannot be banned; the message says why
      */
     public static Network parse(String text) {
-        String[] parts = text.split("/", 2);
-        Optional<InetAddress> address = text.contains("%") ? Optional.empty() : IpLiteral.parse(parts[0]);
-        int before = text.contains(":") ? 0 : MAPPED_BITS;
-        int length =
-                parts.length == 1 ? BITS : parts[1].matches("[0-9]{1,3}") ? before + Integer.parseInt(parts[1]) : -1;
-        if (address.isEmpty() || length < 0 || length > BITS) {
-            throw new IllegalArgumentException(
-                    QuotedText.quote(text) + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48");
-        }
+        IpNetwork network = IpNetwork.parse(text)
+                .orElseThrow(() -> new IllegalArgumentException(QuotedText.quote(text)
+                        + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48"));
         try {
-            // IPv4 addresses are stored as ::ffff:a.b.c.d, so their prefix length must be at least 96. Anything
-            // shorter, as in ::ffff:1.2.3.4/64, covers IPv6 addresses too.
-            return of(address.get(), address.get() instanceof Inet4Address ? Math.max(MAPPED_BITS, length) : length);
+            return of(
+                    network.address(),
+                    network.prefixLength() + (network.address() instanceof Inet4Address ? MAPPED_BITS : 0));
         } catch (IllegalArgumentException wide) {
             throw new IllegalArgumentException(text + " " + wide.getMessage(), wide);
         }

@@ -4,10 +4,10 @@ import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.transport.address.IpNetwork;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,9 +172,11 @@ final class ListFile {
 
     /** Detects a lost digit, which would turn {@code 203.0.113.0/24} into a quarter of the internet. */
     private static boolean looksCutOff(String lastLine) {
-        Optional<InetAddress> written =
-                AddressRange.parse(lastLine.split("/", 2)[0]).map(AddressRange::network);
-        return !AddressRange.parse(lastLine).map(AddressRange::network).equals(written);
+        return IpNetwork.parse(lastLine)
+                .filter(written -> !new AddressRange(written.address(), written.prefixLength())
+                        .network()
+                        .equals(written.address()))
+                .isPresent();
     }
 
     private void add(String text) throws UnusableException {

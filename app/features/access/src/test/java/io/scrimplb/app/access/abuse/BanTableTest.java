@@ -54,7 +54,7 @@ class BanTableTest {
         "::/0, lock out",
         "2000::/3, lock out",
         "::ffff:0:0/96, lock out",
-        "::ffff:1.2.3.4/64, lock out",
+        "::ffff:1.2.3.4/64, not an IP address",
         "example.com, not an IP address",
         "1.2.3.4/33, not an IP address",
         "1.2.3.4/, not an IP address",

@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
@@ -74,7 +75,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
                     "3fff::/20",
                     "4000::/2",
                     "8000::/1")
-            .map(network -> AddressRange.parse(network).orElseThrow())
+            .map(network -> NetworkTypes.network(network).orElseThrow())
             .toList();
 
     /** Top-level domains for which no ACME CA issues certificates (RFC 6761, 6762, 7686 and 3172). */

@@ -3,6 +3,7 @@ package io.scrimplb.app.fleet.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.testing.Part;
@@ -34,7 +35,7 @@ import org.xbill.DNS.Type;
 class RegionsTest {
     private static final InetSocketAddress SENDER = new InetSocketAddress("203.0.113.1", 4000);
     private static final Map<AddressRange, String> NETWORKS =
-            Map.of(AddressRange.parse("10.0.0.0/8").orElseThrow(), "eu");
+            Map.of(NetworkTypes.network("10.0.0.0/8").orElseThrow(), "eu");
 
     /** Networks vary only in their first byte, so that every result can be compared with an exhaustive search. */
     @ParameterizedTest

@@ -3,7 +3,7 @@ package io.scrimplb.app.hosting.containers;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
-import io.scrimplb.io.IpLiteral;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -153,9 +153,7 @@ final class TraefikMiddlewares {
         List<String> ranges = options.list("sourcerange");
         // Our filter also accepts names, which would turn a typing error into a DNS lookup.
         if (ranges.isEmpty()
-                || ranges.stream()
-                        .anyMatch(range ->
-                                IpLiteral.parse(range.split("/", -1)[0]).isEmpty())) {
+                || ranges.stream().anyMatch(range -> NetworkTypes.network(range).isEmpty())) {
             return ".sourcerange must be a list of addresses and networks";
         }
         protection.add(Map.of("allow", String.join(",", ranges)));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
@@ -30,7 +31,7 @@ final class ContainerNetworksTest {
         Map<InetAddress, AddressRange> own = new LinkedHashMap<>();
         interfaces.forEach(text -> own.put(
                 IpLiteral.parse(text.split("/", -1)[0]).orElseThrow(),
-                AddressRange.parse(text).orElseThrow()));
+                NetworkTypes.network(text).orElseThrow()));
         List<Container> all = Stream.concat(Stream.of(web), others.stream())
                 .map(json -> Container.of(json, Set.of()))
                 .toList();

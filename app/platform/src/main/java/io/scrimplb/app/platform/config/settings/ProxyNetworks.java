@@ -106,7 +106,7 @@ public final class ProxyNetworks {
             case "cloudflare" -> networks(CLOUDFLARE);
             case "private" -> networks(PRIVATE);
             default ->
-                List.of(AddressRange.parse(text)
+                List.of(NetworkTypes.network(text)
                         .orElseThrow(() ->
                                 new BadValueException("must be a network such as 10.0.0.0/8 or fd00::/8, or the preset"
                                         + " 'cloudflare' or 'private', not "
@@ -116,7 +116,7 @@ public final class ProxyNetworks {
 
     private static List<AddressRange> networks(String preset) {
         return Stream.of(preset.strip().split("\\s+"))
-                .map(network -> AddressRange.parse(network).orElseThrow())
+                .map(network -> NetworkTypes.network(network).orElseThrow())
                 .toList();
     }
 }

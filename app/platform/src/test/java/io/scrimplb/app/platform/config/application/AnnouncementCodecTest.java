@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -99,7 +100,7 @@ class AnnouncementCodecTest {
                 .withWeight(7)
                 .withOrigin(new Origin(Origin.Kind.CONTAINER, "blog/web", 7));
         NamedEndpoint container = NamedEndpoint.of("web-1", null)
-                .at("172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow());
+                .at("172.17.0.2", NetworkTypes.network("172.17.0.0/16").orElseThrow());
         return new Announcement(
                         3,
                         "10.0.0.9",
