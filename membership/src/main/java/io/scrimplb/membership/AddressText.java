@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import io.scrimplb.io.Authority;
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,9 +26,9 @@ public final class AddressText {
      * @throws IllegalArgumentException if the text does not end with a port
      */
     public static InetSocketAddress parse(String text) {
-        int colon = text.lastIndexOf(':');
-        String host = IpLiteral.withoutBrackets(text.substring(0, Math.max(0, colon)));
-        int port = Integer.parseInt(text.substring(colon + 1));
+        Authority parts = Authority.split(text);
+        String host = parts.bareHost();
+        int port = Integer.parseInt(parts.port().orElse(""));
         InetAddress ip = IpLiteral.parse(host).orElse(null);
         return ip == null ? InetSocketAddress.createUnresolved(host, port) : new InetSocketAddress(ip, port);
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.seed;
 
+import io.scrimplb.io.Authority;
 import io.scrimplb.io.IpLiteral;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +38,14 @@ public record Seed(String address, int port, @Nullable Instant updated) {
      */
     public static Seed parse(String text, int defaultPort) {
         String trimmed = text.strip();
-        int colon = trimmed.lastIndexOf(':');
-        boolean bracketed = trimmed.startsWith("[");
-        if (bracketed && trimmed.indexOf(']') < 0) {
+        if (trimmed.startsWith("[") && trimmed.indexOf(']') < 0) {
             throw new IllegalArgumentException("'" + text + "' has no closing bracket");
         }
-        boolean hasPort = bracketed ? colon > trimmed.indexOf(']') : colon >= 0 && colon == trimmed.indexOf(':');
-        if (!hasPort) {
-            return new Seed(checked(trimmed, text), defaultPort, null);
-        }
-        return new Seed(checked(trimmed.substring(0, colon), text), port(trimmed.substring(colon + 1)), null);
+        Authority parts = Authority.split(trimmed);
+        return new Seed(
+                checked(parts.host(), text),
+                parts.port().map(digits -> port(digits)).orElse(defaultPort),
+                null);
     }
 
     private static String checked(String host, String text) {

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.spec.AuthorityText;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -101,10 +102,8 @@ final class PublicLocation implements ResponseStage {
 
     /** An endpoint at the end of a tunnel knows itself as 127.0.0.1. "localhost" may mean the browser's machine. */
     private boolean isEndpoint(String named, int defaultPort) {
-        int colon = named.lastIndexOf(':');
-        boolean hasPort = colon > named.lastIndexOf(']');
-        String host = hasPort ? named.substring(0, colon) : named;
-        String port = hasPort ? named.substring(colon + 1) : Integer.toString(defaultPort);
+        String host = AuthorityText.host(named);
+        String port = AuthorityText.port(named, Integer.toString(defaultPort));
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         if (address == null || endpoint == null || !port.equals(Integer.toString(endpoint.getPort()))) {
             return false;

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.explain;
 
+import io.scrimplb.proxy.spec.AuthorityText;
 import java.net.IDN;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -64,13 +65,11 @@ public record HypotheticalRequest(
         if (authority.indexOf('@') >= 0) {
             throw new IllegalArgumentException("the URL must not contain a user name");
         }
-        int portColon = authority.indexOf(':', Math.max(0, authority.indexOf(']')));
-        String host = portColon < 0 ? authority : authority.substring(0, portColon);
         String target = rest.substring(end);
         return new HypotheticalRequest(
                 scheme,
-                ascii(host),
-                port(scheme, portColon < 0 ? "" : authority.substring(portColon + 1)),
+                ascii(AuthorityText.host(authority)),
+                port(scheme, AuthorityText.port(authority, "")),
                 encoded(target.startsWith("/") ? target : "/" + target),
                 method,
                 headers,

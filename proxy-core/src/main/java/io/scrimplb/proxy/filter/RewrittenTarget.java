@@ -5,6 +5,7 @@ import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.http.ScriptContext;
+import io.scrimplb.proxy.spec.AuthorityText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -153,12 +154,7 @@ public final class RewrittenTarget implements ResponseStage {
      * port.
      */
     private boolean isRewrittenHost(String named) {
-        return host != null && withoutPort(named).equalsIgnoreCase(withoutPort(host));
-    }
-
-    private static String withoutPort(String authority) {
-        int colon = authority.lastIndexOf(':');
-        return colon > authority.lastIndexOf(']') ? authority.substring(0, colon) : authority;
+        return host != null && AuthorityText.host(named).equalsIgnoreCase(AuthorityText.host(host));
     }
 
     private String outsidePath(String sent) {

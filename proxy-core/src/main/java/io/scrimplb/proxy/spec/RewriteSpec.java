@@ -31,6 +31,6 @@ public record RewriteSpec(List<String> prefixes, boolean whole, String path, Str
 
     /** Returns the name or address in {@link #host}. */
     public String hostWithoutPort() {
-        return host.replaceFirst(":[0-9]+$", "");
+        return AuthorityText.port(host, "").matches("[0-9]+") ? AuthorityText.host(host) : host;
     }
 }

@@ -98,7 +98,9 @@ public final class SpecValidator {
             return "the path does not begin with a slash, or contains a character that a URL cannot contain";
         }
         if (!check.host()
-                .map(host -> isHost(host.replaceFirst(":[0-9]{1,5}$", "")) && host.indexOf('*') < 0)
+                .map(host -> isHost(AuthorityText.host(host))
+                        && AuthorityText.port(host, "80").matches("[0-9]{1,5}")
+                        && host.indexOf('*') < 0)
                 .orElse(true)) {
             return "the host is not valid";
         }

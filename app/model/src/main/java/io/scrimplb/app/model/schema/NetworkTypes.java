@@ -1,12 +1,13 @@
 package io.scrimplb.app.model.schema;
 
-import io.scrimplb.proxy.transport.address.IpNetwork;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.io.Authority;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.transport.address.IpNetwork;
 import java.net.IDN;
 import java.net.InetAddress;
 import java.util.List;
@@ -123,7 +124,8 @@ public final class NetworkTypes {
 
     /** A host name with an optional port, for the {@code Host} header. */
     public static final ScalarType<String> HOST_HEADER = new ScalarType<>("host name", text -> {
-        String name = text.replaceFirst(":[0-9]{1,5}$", "");
+        Authority parts = Authority.split(text);
+        String name = DIGITS.matcher(parts.port().orElse("")).matches() ? parts.host() : text;
         return EXACT_DOMAIN.parse(name) + text.substring(name.length());
     });
 
@@ -210,14 +212,12 @@ public final class NetworkTypes {
     }
 
     private static HostPort hostPort(String text, ScalarType<Integer> portType) throws BadValueException {
-        int colon = text.lastIndexOf(':');
-        String host = colon < 0 ? "" : text.substring(0, colon);
-        boolean ambiguous = host.indexOf(':') >= 0 && !host.startsWith("[");
-        if (ambiguous || !isHost(host)) {
+        Authority parts = Authority.split(text);
+        if (parts.port().isEmpty() || !isHost(parts.host())) {
             throw new BadValueException(
                     "must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not " + QuotedText.quote(text));
         }
-        return new HostPort(IpLiteral.withoutBrackets(host), portType.parse(text.substring(colon + 1)));
+        return new HostPort(parts.bareHost(), portType.parse(parts.port().get()));
     }
 
     private static String domain(String text) throws BadValueException {

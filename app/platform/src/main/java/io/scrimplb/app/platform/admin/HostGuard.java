@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.admin;
 
+import io.scrimplb.io.Authority;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -31,16 +32,7 @@ final class HostGuard {
         if (hostHeaders.size() > 1) {
             return false;
         }
-        String host = withoutPort(hostHeaders.get(0).strip()).toLowerCase(Locale.ROOT);
+        String host = Authority.split(hostHeaders.get(0).strip()).bareHost().toLowerCase(Locale.ROOT);
         return names.contains(host) || LOOPBACK_V4.matcher(host).matches();
-    }
-
-    private static String withoutPort(String host) {
-        if (host.startsWith("[")) {
-            int end = host.indexOf(']');
-            return end < 0 ? host : host.substring(1, end);
-        }
-        int colon = host.indexOf(':');
-        return colon < 0 ? host : host.substring(0, colon);
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.io.Authority;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HttpHeader;
@@ -107,8 +108,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
      * Caddy and nginx do. The proxy adds the client's address later.
      */
     List<HttpHeader> headers(String serviceHost) {
-        int colon = authority.lastIndexOf(':');
-        String port = colon > authority.lastIndexOf(']') ? authority.substring(colon + 1) : "";
+        String port = Authority.split(authority).port().orElse("");
         List<HttpHeader> all = new ArrayList<>(passed.size() + 8);
         all.add(new HttpHeader("Host", serviceHost));
         all.add(new HttpHeader("X-Forwarded-Method", method));

@@ -5,6 +5,7 @@ import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.io.Authority;
 import io.scrimplb.proxy.telemetry.ResourceUse;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -93,7 +94,9 @@ final class ApplicationMerge {
      */
     private static String identity(Endpoint endpoint) {
         String address = endpoint.address();
-        String place = endpoint.machine().isEmpty() ? address : address.substring(address.lastIndexOf(':') + 1);
+        String place = endpoint.machine().isEmpty()
+                ? address
+                : Authority.split(address).port().orElse(address);
         return endpoint.member() + ' ' + endpoint.name() + ' ' + place;
     }
 

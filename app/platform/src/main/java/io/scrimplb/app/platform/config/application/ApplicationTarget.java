@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.io.Authority;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -103,11 +104,8 @@ public final class ApplicationTarget {
                     allowed,
                     before.rules()));
         }
-        int colon = target.lastIndexOf(':');
-        int port = Integer.parseInt(target.substring(colon + 1));
-        NamedEndpoint host = colon < 0
-                ? null
-                : NamedEndpoint.of(target, target.substring(0, colon).replaceAll("[\\[\\]]", ""));
-        return application.withTarget(port, host);
+        Authority parts = Authority.split(target);
+        NamedEndpoint host = parts.port().isEmpty() ? null : NamedEndpoint.of(target, parts.bareHost());
+        return application.withTarget(Integer.parseInt(parts.port().orElse(target)), host);
     }
 }
