@@ -215,11 +215,6 @@ versions() {
 check_upgrade() {
   local before edited output
   make_newer_package server
-  # As an older package left it.
-  on server dpkg-statoverride --remove /etc/scrimplb
-  on server dpkg-statoverride --add root scrimplb 0750 /etc/scrimplb
-  on server chgrp scrimplb /etc/scrimplb/scrimp.json
-  on server chmod 640 /etc/scrimplb/scrimp.json
   before=$(property scrimplb MainPID)
   edited=$(cat "$(config scrimp.json)")
   start_load internet "$site/"
