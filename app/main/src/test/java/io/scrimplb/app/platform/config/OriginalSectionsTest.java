@@ -8,6 +8,8 @@ import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class OriginalSectionsTest {
     @TempDir
@@ -31,9 +33,9 @@ final class OriginalSectionsTest {
     }
 
     @Test
-    void aSectionItsVariablesAndTheTopLevelCombine() throws Exception {
+    void aSectionVariablesAndTheTopLevelCombine() throws Exception {
         assertThat(file("{limits: {connections: 7}, load-balancer-config: {limits: {header-count: 8}}}")
-                        .with("SCRIMP_LOAD_BALANCER_CONFIG_LIMITS_MEMORY", "99m")
+                        .with("SCRIMP_LIMITS_MEMORY", "99m")
                         .load()
                         .values()
                         .toString())
@@ -55,6 +57,15 @@ final class OriginalSectionsTest {
                 .singleElement()
                 .asString()
                 .contains("set it in each application");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SCRIMP_LOAD_BALANCER_CONFIG_ALLOW", "SCRIMP_BACKEND_CONFIG_TUNNEL"})
+    void aVariableThatNamesASectionIsAnError(String variable) throws Exception {
+        assertThat(file("{}").with(variable, "private").problems())
+                .singleElement()
+                .asString()
+                .contains(variable, "unknown variable");
     }
 
     @Test

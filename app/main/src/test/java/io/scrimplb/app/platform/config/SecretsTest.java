@@ -352,14 +352,14 @@ class SecretsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                     JOIN_TOKEN     | 203.0.113.7           |                                | AUTO
-                    JOIN_TOKEN     | 203.0.113.7           | BACKEND_CONFIG_TUNNEL=off      | OFF
+                    JOIN_TOKEN     | 203.0.113.7           | TUNNEL=off                     | OFF
                     CLUSTER_SECRET | 203.0.113.7           |                                | OFF
                     CLUSTER_SECRET |                       |                                | AUTO
                     CLUSTER_SECRET | localhost             |                                | AUTO
                     CLUSTER_SECRET | 127.0.0.1:9998,[::1]  |                                | AUTO
                     CLUSTER_SECRET | localhost,10.0.0.2    |                                | OFF
                     CLUSTER_SECRET | localhost             | BIND_ADDRESS=10.0.0.1          | OFF
-                    CLUSTER_SECRET | localhost             | BACKEND_CONFIG_TUNNEL=off      | OFF
+                    CLUSTER_SECRET | localhost             | TUNNEL=off                     | OFF
                     """)
     void autoIsTheDefaultWithATokenAndBesideTheLoadBalancer(
             String credential, @Nullable String join, @Nullable String setting, TunnelMode expected) throws Exception {

@@ -67,9 +67,6 @@ final class EnvironmentLayer {
         this.environment = environment;
         this.problems = problems;
         collect(schema.root(), List.of());
-        for (Role role : Role.values()) {
-            collect(schema.root(), List.of(OriginalSections.nameOf(role)));
-        }
     }
 
     /** The key that a variable sets. */
