@@ -196,8 +196,7 @@ public final class FilterChain {
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
                     "a child load balancer has not reported all of its rewrites, so a rewritten request"
-                            + " could bypass the filters that protect individual paths. If the child runs an older"
-                            + " version, upgrade it. If it has too many rewrites to report (more than "
+                            + " could bypass the filters that protect individual paths. If it has too many rewrites to report (more than "
                             + ChildRewrites.MAX_PREFIXES
                             + " prefixes, or very long ones), protect the paths on the child, or split the"
                             + " application");

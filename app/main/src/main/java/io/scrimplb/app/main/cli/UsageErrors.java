@@ -30,18 +30,12 @@ final class UsageErrors implements IParameterExceptionHandler {
             --redirect: use 'scrimp add NAME=DOMAIN --redirect URL'
             """;
 
-    /** Replacements for former commands, and for those of other programs, in the form of {@link #ADVICE}. */
+    /** Replacements for the commands of other programs, such as Caddy and Fail2ban, in the form of {@link #ADVICE}. */
     private static final String COMMAND_ADVICE = """
             list ls: use 'scrimp show'
-            top: use 'watch scrimp status', or 'scrimp console'
-            promote: use 'scrimp deploy APP --promote'
-            rollback: use 'scrimp deploy APP --rollback'
-            bans: use 'scrimp ban --list'
             unban: use 'scrimp ban --undo ADDRESS'
-            ca trust: use 'scrimp certs ca'
+            trust: use 'scrimp certs ca'
             validate: use 'scrimp config validate'
-            secret: use 'scrimp config secret'
-            store: use 'scrimp config store'
             """;
 
     @Override

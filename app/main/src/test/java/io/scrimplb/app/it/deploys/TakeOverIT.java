@@ -77,8 +77,7 @@ class TakeOverIT {
 
     /** The document is kept, but its route stays closed until the operator has deleted the key. */
     private void correctDocumentWithRemovedKey() throws Exception {
-        assertThat(api("status").path("problems").toString())
-                .contains("static-backends/old resources: unknown key; remove it");
+        assertThat(api("status").path("problems").toString()).contains("static-backends/old resources: unknown key");
         assertThat(visit("old")).endsWith("503");
 
         String path = "config/static-backends/old";

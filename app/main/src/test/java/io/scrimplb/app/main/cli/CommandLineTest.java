@@ -163,22 +163,10 @@ class CommandLineTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "list",
-                "top",
-                "promote blog",
-                "rollback blog 1.0",
-                "bans --json",
-                "unban 192.0.2.1",
-                "ca --replace",
-                "validate -c x",
-                "secret rotate",
-                "validate --help"
-            })
-    void aFormerCommandNamesAReplacementThatExists(String line) {
+    @ValueSource(strings = {"list", "unban 192.0.2.1", "trust", "validate -c x", "validate --help"})
+    void aCommandOfAnotherProgramNamesAReplacementThatExists(String line) {
         assertThat(run(line.split(" "))).isEqualTo(2);
-        Matcher advice = Pattern.compile("; use '(?:watch )?scrimp ([^']+)'").matcher(err.toString());
+        Matcher advice = Pattern.compile("; use 'scrimp ([^']+)'").matcher(err.toString());
         assertThat(advice.find()).as(err.toString()).isTrue();
 
         assertThat(run((advice.group(1) + " --help").split(" "))).isZero();

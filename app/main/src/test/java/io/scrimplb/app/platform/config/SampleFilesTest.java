@@ -1,16 +1,12 @@
 package io.scrimplb.app.platform.config;
 
-import static io.scrimplb.app.main.BuiltModules.FLEET;
-import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
@@ -33,7 +29,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -98,25 +93,6 @@ class SampleFilesTest {
                 .singleElement()
                 .extracting(Application::applicationPort, Application::domains)
                 .containsExactly(80, List.of("nginx.example.com"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "tls-engine: jdk",
-                "dns: {addresses-per-answer: 2}",
-                "orchestrator: {dry-run: true, max: 2, voters: 3}"
-            })
-    void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
-        if (key.startsWith("dns:") || key.startsWith("orchestrator:")) {
-            assumeModules(FLEET);
-        }
-        assertThatThrownBy(() -> LOADING.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}")
-                        .as(Role.LOAD_BALANCER)
-                        .load())
-                .isInstanceOfSatisfying(
-                        ConfigException.class,
-                        e -> assertThat(e.problems()).singleElement().asString().contains("unknown key; remove it; "));
     }
 
     @Test

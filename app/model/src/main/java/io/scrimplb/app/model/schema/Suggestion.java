@@ -25,7 +25,6 @@ public final class Suggestion {
     private static final String ADVICE = """
         redir return: use "respond" in an entry of "filters", or "redirect" of the application
         handle_path strip_prefix stripPrefix stripprefix: use "strip-prefix" of the application
-        resources: remove it; it never had an effect
         file_server: use "files"
         root alias: use "dir" in "files"
         try_files: use "fallback" in "files"
@@ -39,12 +38,6 @@ public final class Suggestion {
         redirect-uri redirect_uri redirect-url: remove it, and register https://DOMAIN/.scrimp/login/NAME/callback at the provider
         respond rewrite deny auth when unless: it belongs in an entry of "filters"
         files: it belongs to an application in a file on the machine that has the directory
-        tls-engine: remove it; since 1.0, BoringSSL does TLS wherever it loads
-        addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
-        tenant-maximum: remove it; to change an application's timeouts, set "timeouts" in the document applications/NAME
-            owner: remove it; an application keeps its name on every backend, and 'scrimp invite --domains' limits a backend
-            only-containers: remove it, and let the load balancer watch the containers with 'scrimp lb --docker'
-            voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
         """;
 
     /** Words that users try in place of a key, each with an example of that key. */

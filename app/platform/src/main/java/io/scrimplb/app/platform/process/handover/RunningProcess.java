@@ -106,7 +106,7 @@ public final class RunningProcess implements AutoCloseable {
                             Kind.REFUSED,
                             "another process is using the state directory " + state.path()
                                     + " but does not accept replacement requests at " + socket
-                                    + ". That process runs an older version or belongs to another user; restart it"
+                                    + ". That process may belong to another user; restart it"
                                     + " instead of replacing it");
                 }
             }

@@ -340,7 +340,7 @@ class HandoverTest {
         locked.hold();
 
         assertThatThrownBy(() -> RunningProcess.find(state, LOCK, "2", Duration.ofMillis(50)))
-                .hasMessageContaining("runs an older version");
+                .hasMessageContaining("does not accept replacement requests");
         locked.close();
     }
 
