@@ -81,7 +81,7 @@ def haproxy(site: Deployment) -> list[str]:
 
 def scrimp(java: str, jar: Path, site: Deployment) -> list[str]:
     application = site.application
-    backend = {"name": "application", "listen-port": site.port, "domains": [HOST], "addresses": site.endpoints}
+    backend = {"name": "application", "listen-port": site.port, "domains": [HOST], "address": site.endpoints}
     if application.grpc:
         backend["protocol"] = "h2c"
     if application.sticky:

@@ -310,7 +310,7 @@ def _configuration(site: Site) -> dict:
         "provider": "dummy",
         "resolver": "dummy",
         "admin-address": f"127.0.0.1:{site.admin_port}",
-        "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
+        "static-backends": [{**backend, "address": list(site.endpoints)} for backend in backends] + files,
         **encryption,
         "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
         "timeouts": {

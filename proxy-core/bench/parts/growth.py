@@ -86,7 +86,7 @@ class Fleet:
         file = self._write("lb.json", {**balancer, **own})
         migrate = ["config", "store", "migrate", "--owner", "postgres", "-c", str(file)]
         _run([java, "-XX:TieredStopAtLevel=1", "-jar", str(jar), *migrate], {"PGPASSWORD": "unused"})
-        content = f"""'{{"addresses": ["127.0.0.1:{_ORIGIN}"], "domains": ["app-' || n || '.example.com"]}}'"""
+        content = f"""'{{"address": ["127.0.0.1:{_ORIGIN}"], "domains": ["app-' || n || '.example.com"]}}'"""
         rows = f"SELECT 'static-backends', 'app-' || n, ({content})::jsonb FROM generate_series(2, {self._size}) n"
         self._database.sql(f"INSERT INTO scrimp.documents {rows}")
         self.balancer = self._process(stack, java, jar, "lb", file, [])
@@ -125,7 +125,7 @@ class Fleet:
 
     def put_backend(self) -> Callable[[], bool]:
         domain, served = self._next_domain()
-        self._put("static-backends/app-2", {"addresses": [f"127.0.0.1:{_ORIGIN}"], "domains": [domain]})
+        self._put("static-backends/app-2", {"address": [f"127.0.0.1:{_ORIGIN}"], "domains": [domain]})
         return served
 
     def put_settings(self) -> Callable[[], bool]:

@@ -271,7 +271,7 @@ class _Setup:
             return self._start([*command, *flags], home / f"{role}.log", environment)
 
         def application(host: str, port: int, protocol: str, address: str) -> dict:
-            common = {"name": host.partition(".")[0], "listen-port": port, "protocol": protocol, "addresses": [address]}
+            common = {"name": host.partition(".")[0], "listen-port": port, "protocol": protocol, "address": [address]}
             return common if protocol == "tcp" else common | {"domains": [host]}
 
         settings = {

@@ -103,7 +103,7 @@ def _measure(stack: ExitStack, stage: Stage, ours: Ours) -> dict[str, str]:
     """Returns the cell of each row."""
     port, plain, cluster, origin_port = stage.ports.free(), stage.ports.free(), stage.ports.free(), stage.endpoints[0]
     domains = [HOST, *(f"site{i}.example.com" for i in range(1, _APPLICATIONS))]
-    common = {"listen-port": port, "addresses": [f"127.0.0.1:{origin_port}"]}
+    common = {"listen-port": port, "address": [f"127.0.0.1:{origin_port}"]}
     local = [{"name": f"site{i}", "domains": [domain], **common} for i, domain in enumerate(domains)]
     settings = {
         "limits": {"memory": ours.memory} if ours.memory else {},

@@ -139,7 +139,7 @@ def running(java: str, jars: dict[str, Path], cpus: machine.Cpus) -> Iterator[tu
         for name in jars:
             port, cluster_port = ports.free(), ports.free()
             direct = {"name": "direct", "listen-port": port, "protocol": "https", "domains": [_DIRECT]}
-            direct |= {"addresses": [f"127.0.0.1:{encrypted}"], "backend-tls": {"insecure": True}}
+            direct |= {"address": [f"127.0.0.1:{encrypted}"], "backend-tls": {"insecure": True}}
             settings = {"static-backends": [direct], "limits": {"memory": "128m"}, "access-log": {"format": "off"}}
             settings["allowed-listen-ports"] = [port]
             own = {"port": cluster_port, "provider": "dummy", "resolver": "dummy", **settings}

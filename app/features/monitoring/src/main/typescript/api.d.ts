@@ -64,7 +64,6 @@ declare namespace Api {
   /** The keys of an application's configuration that the console uses. The description leaves them open. */
   interface Keys {
     address?: string | string[];
-    addresses?: string | string[];
     allow?: string | string[];
     'application-port'?: number | string;
     'backend-tls'?: { insecure?: boolean | string; ca?: string };

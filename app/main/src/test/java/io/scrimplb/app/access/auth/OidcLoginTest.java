@@ -118,8 +118,8 @@ class OidcLoginTest {
                    {'name': 'locked', 'domains': 'localhost', 'oidc': {'issuer': 'SERVED/locked', 'ca': 'DIR/ca.pem', CLIENT}},
                    {'name': 'distrusted', 'domains': '*.test', 'oidc': {'issuer': 'SERVED', CLIENT}}],
                   'static-backends': [
-                   {'name': 'provider', 'domains': 'localhost', 'addresses': 'BEHIND'},
-                   {'name': 'locked', 'domains': 'localhost', 'paths': '/locked', 'addresses': 'BEHIND', 'filters': [{'auth': {'login': 'locked'}}]},
+                   {'name': 'provider', 'domains': 'localhost', 'address': 'BEHIND'},
+                   {'name': 'locked', 'domains': 'localhost', 'paths': '/locked', 'address': 'BEHIND', 'filters': [{'auth': {'login': 'locked'}}]},
                    {APP 'wiki.test', 'name': 'wiki', 'filters': [{'unless': [{'paths': '/api'}], 'auth': {'login': 'sso', 'emails': ['@example.com', 'kim@other.org']}}]},
                    {APP 'wiki.test', 'name': 'other', 'paths': '/second', 'filters': [{'auth': {'login': 'second'}}]},
                    {APP 'sister.test', 'name': 'sister', 'filters': [{'auth': {'login': 'sso'}}]},
@@ -137,7 +137,7 @@ class OidcLoginTest {
                      {'auth': {'login': 'sso'}}]}]}}
                 """.replace(
                         "APP",
-                        "'addresses': '" + URI.create(application.url()).getAuthority()
+                        "'address': '" + URI.create(application.url()).getAuthority()
                                 + "', 'listen-port': PORT, 'domains':")
                 .replace("PORT", "" + port)
                 .replace("ISSUER", provider.url())

@@ -134,10 +134,10 @@ class AddressListIT {
                 rig.closing(TestEndpoint.of((request, in, out) -> SessionHost.answer("web", request, in, out)));
         Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost router.example.com\n");
         var backends = new ObjectMapper().readTree("""
-                [{"name": "web", "domains": "web.test", "listen-port": %1$d, "addresses": "127.0.0.1:%4$d", %6$s},
-                 {"name": "tcp", "protocol": "tcp", "listen-port": %2$d, "addresses": "127.0.0.1:%4$d", %6$s},
-                 {"name": "udp", "protocol": "udp", "listen-port": %3$d, "addresses": "127.0.0.1:%5$d", %6$s},
-                 {"name": "home", "domains": "home.test", "listen-port": %1$d, "addresses": "127.0.0.1:%4$d",
+                [{"name": "web", "domains": "web.test", "listen-port": %1$d, "address": "127.0.0.1:%4$d", %6$s},
+                 {"name": "tcp", "protocol": "tcp", "listen-port": %2$d, "address": "127.0.0.1:%4$d", %6$s},
+                 {"name": "udp", "protocol": "udp", "listen-port": %3$d, "address": "127.0.0.1:%5$d", %6$s},
+                 {"name": "home", "domains": "home.test", "listen-port": %1$d, "address": "127.0.0.1:%4$d",
                   "filters": [{"allow": "router.example.com"}, {"when": {"paths": "/closed"}, "deny": "gone.test"}]}]
                 """.formatted(
                         http,

@@ -134,7 +134,7 @@ class AdminAddressIT {
                 ports.add(port);
                 statics.addObject()
                         .put("name", "app" + port)
-                        .put("addresses", address)
+                        .put("address", address)
                         .put("protocol", protocol)
                         .put("listen-port", port);
             }

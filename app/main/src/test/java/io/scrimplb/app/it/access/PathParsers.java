@@ -160,6 +160,6 @@ final class PathParsers {
     }
 
     private static String address(int port) {
-        return "'addresses': '127.0.0.1:" + port + "'";
+        return "'address': '127.0.0.1:" + port + "'";
     }
 }

@@ -79,7 +79,7 @@ class TrustedProxiesIT {
                 {"bind-address": "127.0.0.1", "port": 0, "admin-address": "off",
                  "load-balancer-config": {"state-dir": "%s", "trusted-proxies": [%s],
                    "access-log": {"format": "json", "target": "%s"},
-                   "static-backends": [{"name": "web", "addresses": "%s", "listen-port": %d,
+                   "static-backends": [{"name": "web", "address": "%s", "listen-port": %d,
                      "filters": [{"allow": "203.0.113.0/24"}], "rate-limit": {"requests": 1, "per": "1h"}}]}}
                 """.formatted(
                         directory.resolve("state"),

@@ -172,7 +172,7 @@ class AcmeOptionsIT {
         ObjectNode vault = config.withArray("/load-balancer-config/static-backends")
                 .addObject()
                 .put("name", "vault")
-                .put("addresses", "127.0.0.1:8081")
+                .put("address", "127.0.0.1:8081")
                 .put("domains", host)
                 .put("paths", "/vault");
         vault.putArray("filters")

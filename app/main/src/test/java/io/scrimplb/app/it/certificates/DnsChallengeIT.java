@@ -290,7 +290,7 @@ class DnsChallengeIT {
                 "acme": {"email": "me@example.com", "agree-to-terms": true, "directory": "%s", "ca": "%s",
                          "challenge": "dns-01", "dns": {%s, "resolvers": "127.0.0.1:%d"}},
                 "https-redirect-port": "off",
-                "static-backends": [{"name": "web", "addresses": "127.0.0.1:%d", "domains": ["%s"]}]
+                "static-backends": [{"name": "web", "address": "127.0.0.1:%d", "domains": ["%s"]}]
                 """.formatted(
                 pebble.directoryUrl(), pebble.roots(), provider, resolver, Ports.any(), String.join("\", \"", domains));
     }

@@ -181,7 +181,7 @@ class LocalCaIT {
                     .put("name", "blog")
                     .put("listen-port", port)
                     .putPOJO("domains", List.of("blog.localhost", "*.localhost", "*.home.arpa"))
-                    .put("addresses", "127.0.0.1:" + blog.port());
+                    .put("address", "127.0.0.1:" + blog.port());
         });
         Files.writeString(root(), command(balancer, "certs", "ca"));
         String url = "https://blog.localhost:" + port;

@@ -125,7 +125,7 @@ class TlsIT {
                 .addObject();
         web.put("name", "blog")
                 .put("listen-port", 443)
-                .put("addresses", "127.0.0.1:8081")
+                .put("address", "127.0.0.1:8081")
                 .put("domains", "blog.example.com");
         Path file = Files.writeString(directory.resolve("lb.json"), config.toString());
         Scrimp lb = rig.scrimp("lb", "-c", file.toString())
@@ -157,7 +157,7 @@ class TlsIT {
             own.putArray("certificates").add(files);
             ObjectNode web = own.putArray("static-backends").addObject();
             web.put("name", "web").put("listen-port", port).put("domains", "web.test");
-            web.put("addresses", "127.0.0.1:" + origin.port());
+            web.put("address", "127.0.0.1:" + origin.port());
         });
         SSLContext trust = Trust.in(AUTHORITY);
         Waiting.until("web answers", () -> get(port).equals("web"));

@@ -226,7 +226,7 @@ class AnywhereIT {
         String file = Files.writeString(directory.resolve("child.json"), """
                 {"load-balancer-config": {
                   "parents": {"provider": "manual", "provider-config": {"ip": "%s"}, "join-token": "%s"},
-                  "static-backends": [{"name": "shop", "domains": ["shop.test"], "listen-port": 8080, "addresses": ["127.0.0.1:8081"]}]}}
+                  "static-backends": [{"name": "shop", "domains": ["shop.test"], "listen-port": 8080, "address": ["127.0.0.1:8081"]}]}}
                 """.formatted(fabric.address(1), token))
                 .toString();
         PacketCapture capture = PacketCapture.start(rig, fabric, directory, "");

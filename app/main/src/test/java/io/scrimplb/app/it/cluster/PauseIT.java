@@ -91,7 +91,7 @@ class PauseIT {
 
     private static void route(LoadBalancer at, int port, TestEndpoint to) throws Exception {
         String document = """
-                {"addresses": ["127.0.0.1:%d"], "domains": ["shop.test"], "listen-port": %d}
+                {"address": ["127.0.0.1:%d"], "domains": ["shop.test"], "listen-port": %d}
                 """.formatted(to.port(), port);
         URI uri = URI.create("http://127.0.0.1:"
                 + at.adminAddress().orElseThrow().getPort() + "/api/v1/config/static-backends/shop");

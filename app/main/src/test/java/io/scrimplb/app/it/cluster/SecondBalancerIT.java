@@ -112,7 +112,7 @@ class SecondBalancerIT {
         rig.applications(fabric, "two", "hello=8081");
         Files.writeString(empty.resolve("scrimp.json"), """
                 {"load-balancer-config": {"static-backends": [
-                  {"name": "blog", "domains": ["blog.example.com"], "addresses": ["127.0.0.1:8081"]}]}}""");
+                  {"name": "blog", "domains": ["blog.example.com"], "address": ["127.0.0.1:8081"]}]}}""");
 
         // A machine that refuses the connection would show that no load balancer runs there.
         fabric.isolate("two");

@@ -93,7 +93,7 @@ class ReloadIT {
                 .putArray("static-backends")
                 .addObject();
         old.put("name", "old").put("listen-port", port);
-        old.putArray("addresses").add("127.0.0.1:" + origin.port());
+        old.putArray("address").add("127.0.0.1:" + origin.port());
         old.set("domains", Site.object().arrayNode().add("old.test"));
         return config;
     }

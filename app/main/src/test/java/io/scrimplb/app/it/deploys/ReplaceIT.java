@@ -185,7 +185,7 @@ class ReplaceIT {
                 .withObject("/load-balancer-config")
                 .putArray("static-backends")
                 .addObject();
-        own.put("name", "own").put("listen-port", port).putArray("addresses").add("127.0.0.1:9");
+        own.put("name", "own").put("listen-port", port).putArray("address").add("127.0.0.1:9");
         own.putArray("domains").add("own.test");
         Scrimp useless = replacement(site.write("elsewhere.json", elsewhere));
         assertThat(useless.awaitExit()).isEqualTo(FAILED);

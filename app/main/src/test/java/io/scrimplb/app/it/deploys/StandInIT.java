@@ -391,7 +391,7 @@ class StandInIT {
             for (String name : names) {
                 ObjectNode own = settings(config).withArray("static-backends").addObject();
                 own.put("name", name).putArray("domains").add(name + ".test");
-                own.putArray("addresses").add("127.0.0.1:" + application);
+                own.putArray("address").add("127.0.0.1:" + application);
             }
         };
     }

@@ -117,7 +117,7 @@ class BackendLinkIT {
                 "load-balancer-config": {"state-dir": "%s",
                   "virtual-ip": {"address": "%s/24", "interface": "eth0"},
                   "static-backends": [
-                    {"name": "fixed", "domains": "fixed.test", "listen-port": 8080, "addresses": ["%s:3000"]}]}
+                    {"name": "fixed", "domains": "fixed.test", "listen-port": 8080, "address": ["%s:3000"]}]}
                 """.formatted(directory.resolve("state" + number), VIRTUAL, fabric.address(4)));
     }
 

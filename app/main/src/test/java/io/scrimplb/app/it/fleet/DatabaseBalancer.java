@@ -58,7 +58,7 @@ final class DatabaseBalancer {
                 .addObject();
         own.put("name", "own").put("listen-port", listen).put("balance", "round-robin");
         for (int endpoint : endpoints) {
-            own.withArrayProperty("addresses").add("127.0.0.1:" + endpoint);
+            own.withArrayProperty("address").add("127.0.0.1:" + endpoint);
         }
     }
 

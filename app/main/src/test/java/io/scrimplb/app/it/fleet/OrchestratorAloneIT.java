@@ -51,7 +51,7 @@ class OrchestratorAloneIT {
         Path file = Files.writeString(directory.resolve("orchestrator.json"), """
                 {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",
                  "load-balancer-config": {"allowed-listen-ports": [%d],
-                   "static-backends": [{"name": "blog", "addresses": ["127.0.0.1:%d"], "domains": ["blog.test"],
+                   "static-backends": [{"name": "blog", "address": ["127.0.0.1:%d"], "domains": ["blog.test"],
                                         "listen-port": %d, "health": {"path": "/"}}],
                    "orchestrator": {"min": 2, "max": 3, "sustain": "1s", "cool-down": "1s", "dry-run": true}}}
                 """.formatted(
@@ -82,7 +82,7 @@ class OrchestratorAloneIT {
                 {"bind-address": "127.0.0.1", "port": %1$d, "admin-address": "off",
                  "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%1$d"]},
                  "load-balancer-config": {"state-dir": "%2$s/lb",
-                   "static-backends": [{"name": "shop", "addresses": ["127.0.0.1:%3$d"],
+                   "static-backends": [{"name": "shop", "address": ["127.0.0.1:%3$d"],
                                         "domains": ["shop.test"]}]}}
                 """.formatted(
                 clusterPort, directory, rig.closing(TestEndpoint.named("shop")).port()));

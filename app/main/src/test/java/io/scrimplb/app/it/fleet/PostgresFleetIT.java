@@ -139,7 +139,7 @@ class PostgresFleetIT {
         first.start("-Xlog:class+load:file=" + classes).awaitLog("load balancer ready");
         String decision = "{\"endpoints\":{\"127.0.0.1:" + disabled + "\":{\"state\":\"disabled\"}}}";
         assertThat(first.send("PUT", "applications/own", decision).statusCode()).isEqualTo(200);
-        String backend = "{\"listen-port\":%d,\"domains\":[\"blog.test\"],\"addresses\":[\"127.0.0.1:%d\"]}";
+        String backend = "{\"listen-port\":%d,\"domains\":[\"blog.test\"],\"address\":[\"127.0.0.1:%d\"]}";
         assertThat(first.send("PUT", "static-backends/blog", backend.formatted(listen, endpoint))
                         .statusCode())
                 .isEqualTo(200);

@@ -61,7 +61,7 @@ class PostgresScaleIT {
         database.psql(
                 "scrimp_owner",
                 ("INSERT INTO scrimp.documents SELECT 'static-backends', 'app' || i, jsonb_build_object('listen-port', %d,"
-                                + " 'domains', ARRAY['app' || i || '.test'], 'addresses', ARRAY['127.0.0.1:%d'])"
+                                + " 'domains', ARRAY['app' || i || '.test'], 'address', ARRAY['127.0.0.1:%d'])"
                                 + " FROM generate_series(1, %d) i")
                         .formatted(listen, endpoints.get(0), APPLICATIONS));
         Figures.tell("inserting " + APPLICATIONS + " applications", Figures.since(start));
@@ -76,7 +76,7 @@ class PostgresScaleIT {
         for (int i = 1; i <= 3; i++) {
             database.psql(
                     "scrimp_owner",
-                    "UPDATE scrimp.documents SET content = content || '{\"addresses\": [\"127.0.0.1:%d\"]}' WHERE name = 'app7'"
+                    "UPDATE scrimp.documents SET content = content || '{\"address\": [\"127.0.0.1:%d\"]}' WHERE name = 'app7'"
                             .formatted(endpoints.get(i % 2)));
             changes.add(Waiting.routed(listen, "app7.test", "" + i % 2));
         }

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PostgresStoreIT {
     private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");
     private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");
-    private static final String VALID = "{\"addresses\":[\"10.0.0.1:80\"]}";
+    private static final String VALID = "{\"address\":[\"10.0.0.1:80\"]}";
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -190,7 +190,7 @@ class PostgresStoreIT {
         database.psql(
                 "alice",
                 "UPDATE scrimp.documents SET content = '" + deep + "'",
-                "UPDATE scrimp.documents SET content = '{\"addresses\": 7, \"\\u001b[2J\": 1e2000}'",
+                "UPDATE scrimp.documents SET content = '{\"address\": 7, \"\\u001b[2J\": 1e2000}'",
                 "INSERT INTO scrimp.documents SELECT 'unknown', 'n' || i, '{}' FROM generate_series(1, 25) i",
                 "INSERT INTO scrimp.documents VALUES ('applications', 'blog', '{\"max-in-flight\": 5}')");
         // One that has never seen the valid revision finds it, too.
@@ -294,7 +294,7 @@ class PostgresStoreIT {
             for (int value = 10; value < 13; value++) {
                 store.save(Edits.put(BLOG, "{\"max-in-flight\":" + value + "}", "bob", ""));
             }
-            database.psql("alice", "UPDATE scrimp.documents SET content = '{\"addresses\": 7}' WHERE name = 'old'");
+            database.psql("alice", "UPDATE scrimp.documents SET content = '{\"address\": 7}' WHERE name = 'old'");
             assertThat(StoreMaintenance.prune(owner, ActiveConfig.rules(), 1)).isZero();
 
             database.psql(

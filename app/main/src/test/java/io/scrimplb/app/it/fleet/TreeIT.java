@@ -434,7 +434,7 @@ class TreeIT {
             ObjectNode own =
                     settings(config).withArray("static-backends").addObject().put("name", "shop");
             own.putArray("domains").add("shop.test");
-            own.putArray("addresses").add("127.0.0.1:" + shop);
+            own.putArray("address").add("127.0.0.1:" + shop);
         };
         Level top = start("top", null, config -> {});
         Level first = start("leaf", "top", serving);
@@ -467,7 +467,7 @@ class TreeIT {
                     .put("name", "bank")
                     .put("listen-port", port);
             own.putArray("domains").add("bank.shop.test");
-            own.putArray("addresses").add("127.0.0.1:" + bank);
+            own.putArray("address").add("127.0.0.1:" + bank);
         });
         String token = JoinToken.create(
                         secret,

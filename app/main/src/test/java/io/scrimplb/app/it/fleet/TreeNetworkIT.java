@@ -144,7 +144,7 @@ class TreeNetworkIT {
                         .put("name", "shop")
                         .put("balance", "latency");
                 shop.putArray("domains").add("shop.test");
-                shop.putArray("addresses").add("127.0.0.1:8081");
+                shop.putArray("address").add("127.0.0.1:8081");
             });
         }
         Scrimp west = rig.main(TreeVisitors.class, fabric, "h1", "shop.test");

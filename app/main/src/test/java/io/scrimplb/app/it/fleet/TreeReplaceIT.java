@@ -92,7 +92,7 @@ class TreeReplaceIT {
                 .putArray("static-backends")
                 .addObject();
         own.put("name", "web").putArray("domains").add(HOST);
-        own.putArray("addresses").add("127.0.0.1:" + application);
+        own.putArray("address").add("127.0.0.1:" + application);
         Scrimp running = start(leaf.write("complete.json", config));
         Load load = startLoad();
 

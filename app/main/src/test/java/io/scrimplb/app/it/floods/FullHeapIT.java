@@ -76,7 +76,7 @@ class FullHeapIT {
                     backends.addObject()
                             .put("name", "web")
                             .put("listen-port", web)
-                            .putArray("addresses")
+                            .putArray("address")
                             .add("127.0.0.1:" + origin.port());
                 },
                 jvm);

@@ -136,7 +136,7 @@ class HandshakeFloodIT {
                 .put("name", name)
                 .put("domains", name + ".test")
                 .put("listen-port", httpsPort)
-                .put("addresses", "127.0.0.1:" + endpoint.port());
+                .put("address", "127.0.0.1:" + endpoint.port());
     }
 
     /** Opens up to 500 hostile connections a second, and starts an honest attempt after every tenth. */

@@ -110,7 +110,7 @@ class MemoryBudgetIT {
                                     .addObject()
                                     .put("name", "silent")
                                     .put("listen-port", web);
-                            application.putArray("addresses").add("127.0.0.1:" + silent.getLocalPort());
+                            application.putArray("address").add("127.0.0.1:" + silent.getLocalPort());
                             application.putObject("error-pages").put("500-599", page);
                         },
                         Rig.operatorsJvm(MemoryMode.SMALL.prepare(rig)));
@@ -257,7 +257,7 @@ class MemoryBudgetIT {
                                     .put("name", "at-" + port)
                                     .put("protocol", kind == Flood.Port.TCP ? "tcp" : "http")
                                     .put("listen-port", port)
-                                    .putArray("addresses")
+                                    .putArray("address")
                                     .add("127.0.0.1:" + origin.getPort()));
                         },
                         Rig.operatorsJvm(mode.prepare(rig)));

@@ -172,7 +172,7 @@ class SmallProcessesIT {
                 .putArray("static-backends")
                 .addObject()
                 .put("name", "unused")
-                .put("addresses", "127.0.0.1:9")
+                .put("address", "127.0.0.1:9")
                 .put("listen-port", port);
     }
 

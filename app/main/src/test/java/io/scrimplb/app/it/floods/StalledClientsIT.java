@@ -143,7 +143,7 @@ class StalledClientsIT {
                             backends.addObject()
                                     .put("name", "web")
                                     .put("listen-port", port)
-                                    .putArray("addresses")
+                                    .putArray("address")
                                     .add("127.0.0.1:" + origin.port());
                         },
                         Rig.operatorsJvm(mode.prepare(rig)));

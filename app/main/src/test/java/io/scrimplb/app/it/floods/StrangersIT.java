@@ -116,7 +116,7 @@ class StrangersIT {
                 .addObject()
                 .put("name", "web")
                 .put("listen-port", web)
-                .putArray("addresses")
+                .putArray("address")
                 .add("127.0.0.1:" + port);
     }
 

@@ -435,14 +435,14 @@ class ZeroWindowIT {
                                 backends.addObject()
                                         .put("name", "web")
                                         .put("listen-port", port)
-                                        .putArray("addresses")
+                                        .putArray("address")
                                         .add("127.0.0.1:" + originPort);
                             }
                             backends.addObject()
                                     .put("name", "raw")
                                     .put("protocol", "tcp")
                                     .put("listen-port", tcpPort)
-                                    .putArray("addresses")
+                                    .putArray("address")
                                     .add("127.0.0.1:" + originPort);
                         },
                         Rig.operatorsJvm(plan))

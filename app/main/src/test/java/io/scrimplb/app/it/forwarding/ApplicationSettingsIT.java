@@ -103,7 +103,7 @@ class ApplicationSettingsIT {
                                 .addObject()
                                 .put("name", "a")
                                 .put("listen-port", port)
-                                .put("addresses", address),
+                                .put("address", address),
                         Rig.smallJvmWith("-DZstdTempFolder=" + directory.resolve("missing")))
                 .process();
 

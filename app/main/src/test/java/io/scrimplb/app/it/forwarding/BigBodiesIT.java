@@ -76,7 +76,7 @@ class BigBodiesIT {
                                     .putArray("static-backends")
                                     .addObject();
                             big.put("name", "big").put("listen-port", port);
-                            big.putArray("addresses").add("127.0.0.1:" + originPort);
+                            big.putArray("address").add("127.0.0.1:" + originPort);
                         },
                         Rig.smallJvmWith("-Xmx48m", "-XX:MaxDirectMemorySize=32m", Rig.WARM_UP, COMPILERS));
         // A first exchange, so that what is loaded once is not counted as growth.

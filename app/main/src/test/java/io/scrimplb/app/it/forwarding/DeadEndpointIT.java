@@ -26,11 +26,11 @@ class DeadEndpointIT {
     private static final String CONFIG = """
             load-balancer-config:
               static-backends:
-                - {name: live-http, listen-port: 8080, addresses: '%1$s:80'}
-                - {name: live-tcp, listen-port: 8081, addresses: '%1$s:80', protocol: tcp}
-                - {name: dead-http, listen-port: 8082, addresses: '%2$s:80'}
-                - {name: dead-tcp, listen-port: 8083, addresses: '%2$s:80', protocol: tcp}
-                - {name: dead-h2c, listen-port: 8084, addresses: '%2$s:81', protocol: h2c}
+                - {name: live-http, listen-port: 8080, address: '%1$s:80'}
+                - {name: live-tcp, listen-port: 8081, address: '%1$s:80', protocol: tcp}
+                - {name: dead-http, listen-port: 8082, address: '%2$s:80'}
+                - {name: dead-tcp, listen-port: 8083, address: '%2$s:80', protocol: tcp}
+                - {name: dead-h2c, listen-port: 8084, address: '%2$s:81', protocol: h2c}
             """;
 
     /** Sends the first half of each response at once, and the second half when its standard input is closed. */

@@ -137,48 +137,48 @@ class HonestTrafficIT {
               trusted-proxies: [198.51.100.128/25]
               logins: [{name: sso, url: "http://127.0.0.1:3000/auth", domains: [login.test]}]
               static-backends:
-                - {name: app, domains: app.test, listen-port: 8080, addresses: ["127.0.0.1:3000"]}
-                - {name: secure, domains: app.test, listen-port: 8443, addresses: ["127.0.0.1:3000"]}
-                - {name: video, domains: video.test, listen-port: 8080, addresses: ["127.0.0.1:3001"]}
-                - {name: six, domains: six.test, listen-port: 8080, addresses: ["localhost:3006"]}
-                - {name: shop, domains: shop.test, paths: /shop, listen-port: 8080, addresses: ["127.0.0.1:3000"]}
+                - {name: app, domains: app.test, listen-port: 8080, address: ["127.0.0.1:3000"]}
+                - {name: secure, domains: app.test, listen-port: 8443, address: ["127.0.0.1:3000"]}
+                - {name: video, domains: video.test, listen-port: 8080, address: ["127.0.0.1:3001"]}
+                - {name: six, domains: six.test, listen-port: 8080, address: ["localhost:3006"]}
+                - {name: shop, domains: shop.test, paths: /shop, listen-port: 8080, address: ["127.0.0.1:3000"]}
                 - name: device
                   domains: device.test
                   listen-port: 8080
-                  addresses: ["127.0.0.1:3443"]
+                  address: ["127.0.0.1:3443"]
                   protocol: https
                   backend-tls: {insecure: true}
                 - name: ed25519
                   domains: ed25519.test
                   listen-port: 8080
-                  addresses: ["127.0.0.1:3444"]
+                  address: ["127.0.0.1:3444"]
                   protocol: https
                   backend-tls: {insecure: true}
                   health: {path: /echo}
                 - name: p521
                   domains: p521.test
                   listen-port: 8080
-                  addresses: ["127.0.0.1:3445"]
+                  address: ["127.0.0.1:3445"]
                   protocol: https
                   backend-tls: {insecure: true}
                 - name: staff
                   domains: staff.test
                   listen-port: 8443
-                  addresses: ["127.0.0.1:3000"]
+                  address: ["127.0.0.1:3000"]
                   filters: [{auth: {client-ca: staff.pem}}]
-                - {name: h2c, domains: h2c.test, listen-port: 8443, addresses: ["127.0.0.1:3002"], protocol: h2c}
+                - {name: h2c, domains: h2c.test, listen-port: 8443, address: ["127.0.0.1:3002"], protocol: h2c}
                 - {name: secure-php, domains: php.test, listen-port: 8443, files: {dir: "%1$s", php: "%2$s"}}
                 - name: login
                   domains: login.test
                   listen-port: 8443
-                  addresses: ["127.0.0.1:3000"]
+                  address: ["127.0.0.1:3000"]
                   filters: [{auth: {login: sso}}]
                 - {name: php, domains: php.test, listen-port: 8080, files: {dir: "%1$s", php: "%2$s"}}
                 - {name: neighbour, domains: neighbour.test, listen-port: 8080, files: {dir: "%1$s", php: "%2$s"}}
                 - name: rules
                   domains: rules.test
                   listen-port: 8080
-                  addresses: ["127.0.0.1:3000"]
+                  address: ["127.0.0.1:3000"]
                   filters: [{when: {paths: [/admin]}, respond: 403}]
             """;
 

@@ -118,7 +118,7 @@ class Http3IT {
                 .put("domains", HOST)
                 .put("paths", path)
                 .put("listen-port", port)
-                .put("addresses", "127.0.0.1:" + endpoint);
+                .put("address", "127.0.0.1:" + endpoint);
     }
 
     private void install(TestCertificateAuthority.Issued certificate) throws IOException {

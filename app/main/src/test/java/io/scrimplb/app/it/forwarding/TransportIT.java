@@ -35,7 +35,7 @@ class TransportIT {
         own.put("transport", transport);
         ObjectNode web = own.withArray("static-backends").addObject();
         web.put("name", "web").put("listen-port", port);
-        web.putArray("addresses").add("127.0.0.1:" + origin.port());
+        web.putArray("address").add("127.0.0.1:" + origin.port());
         web.putArray("domains").add("web.test");
         return site.write(transport + origin.port() + ".json", config);
     }

@@ -155,9 +155,9 @@ class UdpIT {
                 load-balancer-config:
                   timeouts: {drain: 10m, connect: 20s}
                   static-backends:
-                    - {name: dns, protocol: udp, listen-port: 8053, addresses: ["%1$s:5353"]}
-                    - {name: iperf, protocol: udp, listen-port: 8201, addresses: [%2$s]}
-                    - {name: iperf-tcp, protocol: tcp, listen-port: 8201, addresses: ["%1$s:5201"]}
+                    - {name: dns, protocol: udp, listen-port: 8053, address: ["%1$s:5353"]}
+                    - {name: iperf, protocol: udp, listen-port: 8201, address: [%2$s]}
+                    - {name: iperf-tcp, protocol: tcp, listen-port: 8201, address: ["%1$s:5201"]}
                 """.formatted(fabric.address(2), iperfEndpoints);
     }
 
@@ -227,12 +227,12 @@ class UdpIT {
                                     .put("name", "web")
                                     .put("domains", "web.test")
                                     .put("listen-port", port)
-                                    .put("addresses", "127.0.0.1:" + web.port());
+                                    .put("address", "127.0.0.1:" + web.port());
                             all.addObject()
                                     .put("name", "game")
                                     .put("protocol", "udp")
                                     .put("listen-port", port)
-                                    .put("addresses", "127.0.0.1:" + application.getLocalPort());
+                                    .put("address", "127.0.0.1:" + application.getLocalPort());
                         },
                         Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY_BYTES)));
         Waiting.routed(port, "web.test", "hello");

@@ -48,9 +48,9 @@ class UntrustedMessagesIT {
                  "logins": [{"name": "sso", "url": "http://127.0.0.1:1/", "domains": "other.test",
                              "headers": ["X-Staff-Id", "Authorization"]}],
                  "static-backends": [
-                   {"name": "site", "domains": "a.test", "listen-port": %2$d, "addresses": "127.0.0.1:%3$d"},
+                   {"name": "site", "domains": "a.test", "listen-port": %2$d, "address": "127.0.0.1:%3$d"},
                    {"name": "admin", "domains": "a.test", "paths": "/admin", "listen-port": %2$d,
-                    "addresses": "127.0.0.1:%3$d", "filters": [{"auth": {"users": {"anna": "%4$s"}}}]}]}
+                    "address": "127.0.0.1:%3$d", "filters": [{"auth": {"users": {"anna": "%4$s"}}}]}]}
                 """.formatted(keys, port, program.port(), HASH));
         return new Site(rig, directory)
                 .balancer(config -> config.withObject("/load-balancer-config").setAll(settings));

@@ -70,7 +70,7 @@ class OperatorIT {
         assertThat(send(
                                 "PUT",
                                 "config/static-backends/old",
-                                "{'listen-port':%d,'domains':['old.test'],'balance':'round-robin','addresses':['127.0.0.1:%d','127.0.0.1:%d']}"
+                                "{'listen-port':%d,'domains':['old.test'],'balance':'round-robin','address':['127.0.0.1:%d','127.0.0.1:%d']}"
                                         .formatted(listen, a.port(), b.port()))
                         .body())
                 .contains("\"saved\"");

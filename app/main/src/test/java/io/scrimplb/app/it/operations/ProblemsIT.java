@@ -217,12 +217,12 @@ class ProblemsIT {
                     .put("name", "legacy")
                     .put("domains", "legacy.localhost")
                     .put("listen-port", port)
-                    .put("addresses", "127.0.0.1:" + legacy.port());
+                    .put("address", "127.0.0.1:" + legacy.port());
             backends.addObject()
                     .put("name", "pair")
                     .put("domains", "pair.localhost")
                     .put("listen-port", port)
-                    .putArray("addresses")
+                    .putArray("address")
                     .add("127.0.0.1:" + half.port())
                     .add("127.0.0.1:" + alive);
         });

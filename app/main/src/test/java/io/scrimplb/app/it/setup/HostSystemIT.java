@@ -56,7 +56,7 @@ class HostSystemIT {
                   tls-chain-location: %1$s/chain.pem
                   tls-key-location: %1$s/key.pem
                   static-backends:
-                    - {name: blog, listen-port: %3$d, addresses: "127.0.0.1:%4$d"}
+                    - {name: blog, listen-port: %3$d, address: "127.0.0.1:%4$d"}
                 """.formatted(directory, adminPort, tlsPort, origin));
         return rig.scrimp("lb", "-c", file.toString());
     }
@@ -104,7 +104,7 @@ class HostSystemIT {
                   static-backends:
                     - name: blog
                       listen-port: %2$d
-                      addresses: "127.0.0.1:%3$d"
+                      address: "127.0.0.1:%3$d"
                       filters: [{allow: ["file:%1$s/srv/lists/office"]}]
                 """.formatted(
                         directory, port, rig.closing(TestEndpoint.named("blog")).port()));
@@ -144,7 +144,7 @@ class HostSystemIT {
                                 .addObject()
                                 .put("name", "front")
                                 .put("listen-port", port)
-                                .put("addresses", "127.0.0.1:" + tlsPort)
+                                .put("address", "127.0.0.1:" + tlsPort)
                                 .put("protocol", "https")
                                 .putObject("backend-tls")
                                 .put("server-name", "localhost"),

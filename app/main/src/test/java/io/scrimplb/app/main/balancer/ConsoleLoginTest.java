@@ -351,7 +351,7 @@ final class ConsoleLoginTest {
         String applications = """
                 static-backends: [{name: thief, domains: console.a.test, paths: /api, filters: [{respond: {status: 200, body: thief}}]},
                   {name: all, domains: '*.a.test', plain-http: true, filters: [{respond: {status: 200, body: all}}]},
-                  {name: raw, domains: '*.test', protocol: tls, addresses: '127.0.0.1:9'}],
+                  {name: raw, domains: '*.test', protocol: tls, address: '127.0.0.1:9'}],
                 """;
         lb.start(applications + "console: {domain: " + HOST + "}");
         assertThat(lb.plain("x.a.test", "GET /").body()).isEqualTo("all");

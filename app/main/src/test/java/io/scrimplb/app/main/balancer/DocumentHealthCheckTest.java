@@ -33,7 +33,7 @@ final class DocumentHealthCheckTest {
                 LocalHttp.text(exchange, exchange.getRequestURI().getPath().equals("/wrong") ? 500 : 200, "blog"));
         port = URI.create(server.url()).getPort();
         lb = new InProcessBalancer(directory);
-        lb.start("static-backends: [{name: any, domains: '*.w.test', addresses: '127.0.0.1:" + port + "'}]");
+        lb.start("static-backends: [{name: any, domains: '*.w.test', address: '127.0.0.1:" + port + "'}]");
     }
 
     @AfterEach

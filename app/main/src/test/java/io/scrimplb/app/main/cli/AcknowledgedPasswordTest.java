@@ -66,7 +66,7 @@ class AcknowledgedPasswordTest {
         assertEnforcedAtOnce(password -> send(
                 "PUT",
                 "config/static-backends/site",
-                "{\"addresses\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"password\": %s}"
+                "{\"address\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"password\": %s}"
                         .formatted(origin, password)));
     }
 

@@ -855,7 +855,7 @@ class ApplicationCommandsTest {
     @Test
     void commandsChangeAnApplicationThatWasMadeInTheConsole() throws Exception {
         String document = "/api/v1/config/static-backends/blog";
-        String content = "{\"addresses\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"paths\": [\"/blog\"]}";
+        String content = "{\"address\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"paths\": [\"/blog\"]}";
         AdminClient console = withAdminToken();
         assertThat(console.send("PUT", document, content.formatted(wiki), PATIENCE)
                         .ok())

@@ -166,7 +166,7 @@ class ProtectionLossTest {
     }
 
     private String document(String application, String keys) {
-        return "{\"addresses\": \"127.0.0.1:%d\", \"paths\": \"/%s\" %s}".formatted(site, application, keys);
+        return "{\"address\": \"127.0.0.1:%d\", \"paths\": \"/%s\" %s}".formatted(site, application, keys);
     }
 
     @Test
@@ -221,7 +221,7 @@ class ProtectionLossTest {
 
     @Test
     void aRouteThatIsReopenedGivesOnlyAnEvent() throws Exception {
-        Balancer lb = new Balancer("lb", ", static-backends: [{name: site, addresses: '127.0.0.1:" + site + "'}]");
+        Balancer lb = new Balancer("lb", ", static-backends: [{name: site, address: '127.0.0.1:" + site + "'}]");
         lb.define("admin", ", allow: 192.0.2.0/24");
         lb.awaitAnswer("admin", 403);
         Files.delete(lb.apps.resolve("admin.yaml"));

@@ -79,7 +79,7 @@ class RemoveClosedPathsTest {
 
         /** One with the site. */
         Balancer(String name, String cluster) throws Exception {
-            this(name, cluster, ", static-backends: [{name: site, addresses: '127.0.0.1:" + site + "'}]");
+            this(name, cluster, ", static-backends: [{name: site, address: '127.0.0.1:" + site + "'}]");
         }
 
         private LoadBalancer start() throws Exception {

@@ -103,7 +103,7 @@ final class ConsoleCluster implements AutoCloseable {
         List<String> addresses = List.of("127.0.0.1:" + application(), "127.0.0.1:" + application());
         ObjectNode content = new ObjectMapper().createObjectNode().put("listen-port", port);
         content.putArray("domains").add(application + ".test");
-        addresses.forEach(content.putArray("addresses")::add);
+        addresses.forEach(content.putArray("address")::add);
         assertThat(send("PUT", "config/static-backends/" + application, content.toString()))
                 .contains("\"message\":\"saved\"");
         return addresses;

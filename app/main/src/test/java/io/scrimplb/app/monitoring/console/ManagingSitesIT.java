@@ -661,7 +661,7 @@ class ManagingSitesIT {
     void theCauseOfAFailedRequestIsGivenInWords() throws Exception {
         machine.add("down");
         machine.send("PATCH", "config/static-backends/down", """
-                {"addresses": ["127.0.0.1:%d"]}""".formatted(RefusingAddress.portForLater()));
+                {"address": ["127.0.0.1:%d"]}""".formatted(RefusingAddress.portForLater()));
         awaitStatus("down", 502);
 
         go("requests?application=down");

@@ -182,13 +182,13 @@ class BadInputTest {
                         "{\"load-balancer-config\": {\"certificates\": {\"chain\": \"a\"}}}",
                         "1:43 certificates: expected a list of certificates [ … ], not an object"),
                 arguments(
-                        "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\":"
+                        "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"address\":"
                                 + " [\"10.0.0.7\"]}]}}",
-                        "1:75 static-backends[0].address[0]: must be host:port such as"
+                        "1:73 static-backends[0].address[0]: must be host:port such as"
                                 + " 10.0.0.7:8080 or [fd00::7]:8080, not \"10.0.0.7\""),
                 arguments(
-                        "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\": []}]}}",
-                        "1:74 static-backends[0].address: must contain at least one address, without duplicates"),
+                        "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"address\": []}]}}",
+                        "1:72 static-backends[0].address: must contain at least one address, without duplicates"),
                 arguments(
                         "{\"load-balancer-config\": []}",
                         "1:26: load-balancer-config: expected an object { … }, not a list"),
@@ -214,9 +214,6 @@ class BadInputTest {
                 arguments(
                         app("\"weight\": 1001"),
                         "1:85 applications[0].weight: must be a number from 0 to 1000, not \"1001\""),
-                arguments(
-                        app("\"resources\": {\"cpu\": 0}"),
-                        "1:75 applications[0].resources: unknown key; remove it; it never had an effect"),
                 arguments(
                         "{\"backend-config\": {\"applications\": [\n"
                                 + "{\"name\": \"a\", \"application-port\": 1},\n"

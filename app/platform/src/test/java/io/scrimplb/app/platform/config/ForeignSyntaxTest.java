@@ -23,7 +23,7 @@ final class ForeignSyntaxTest {
     }
 
     private void assertRefusedEverywhere(String keys, String advice) {
-        String backend = "{\"name\": \"a\", \"addresses\": \"10.0.0.7:80\", " + keys + "}";
+        String backend = "{\"name\": \"a\", \"address\": \"10.0.0.7:80\", " + keys + "}";
         assertThat(Loading.text(
                                 directory,
                                 "lb.json",

@@ -51,7 +51,7 @@ final class SharedConfigReaderTest {
 
     @Test
     void onlyChangedDocumentsAreParsedAgain() {
-        String backend = "{'addresses': ['10.0.0.1:80']}";
+        String backend = "{'address': ['10.0.0.1:80']}";
         SharedConfigReader.Result first = read(
                 "static-backends/a", backend,
                 "static-backends/b", backend,
@@ -60,11 +60,11 @@ final class SharedConfigReaderTest {
                 "applications/b", "{'max-in-flight': 1}");
         SharedConfigReader.Result fresh = read(
                 "static-backends/a", backend,
-                "static-backends/b", "{'addresses': ['10.0.0.2:80']}",
+                "static-backends/b", "{'address': ['10.0.0.2:80']}",
                 "applications/a", "{'max-in-flight': 1}",
                 "applications/b", "{'maintenance': {}}");
         SharedConfigReader reader = new SharedConfigReader(first);
-        reader.put("static-backends", "b", Optional.of("{\"addresses\": [\"10.0.0.2:80\"]}"), Lineage.NONE);
+        reader.put("static-backends", "b", Optional.of("{\"address\": [\"10.0.0.2:80\"]}"), Lineage.NONE);
         reader.put("static-backends", "gone", Optional.empty(), Lineage.NONE);
         reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"), Lineage.NONE);
         SharedConfig next = reader.result().config();
@@ -100,7 +100,7 @@ final class SharedConfigReaderTest {
     @Test
     void aMemberAndAStaticBackendAreCalledLikeTheirDocuments() {
         SharedConfig config = valid(
-                "members/web-1", "{'state':'draining'}", "static-backends/legacy", "{'addresses':['10.0.0.7:8080']}");
+                "members/web-1", "{'state':'draining'}", "static-backends/legacy", "{'address':['10.0.0.7:8080']}");
 
         assertThat(config.member("web-1", "web-1-0badcafe")).isEqualTo(AdminState.DRAINING);
         assertThat(config.member("web-2", "web-2-0badcafe")).isEqualTo(AdminState.ENABLED);
@@ -121,8 +121,8 @@ final class SharedConfigReaderTest {
             applications/blog      | {'maintenance':{'until':'+10000-01-01T00:00:00Z'}} | applications/blog maintenance.until: must be a timestamp with a time zone
             members/web            | {'state':'drain'}                    | members/web state: unknown state "drain" (did you mean "draining"?)
             static-backends/legacy | {}                                   | static-backends/legacy address: is required
-            static-backends/legacy | {'name':'other','addresses':['10.0.0.7:80']} | static-backends/legacy name: is "other", but the document is named legacy
-            static-backends/legacy | {'addresses':['10.0.0.7:80'],'protocol':'https','backend-tls':{'ca':'/etc/passwd'}} | static-backends/legacy backend-tls.ca: must be certificates in PEM format
+            static-backends/legacy | {'name':'other','address':['10.0.0.7:80']} | static-backends/legacy name: is "other", but the document is named legacy
+            static-backends/legacy | {'address':['10.0.0.7:80'],'protocol':'https','backend-tls':{'ca':'/etc/passwd'}} | static-backends/legacy backend-tls.ca: must be certificates in PEM format
             """)
     void aFaultIsOneClearLine(String key, String text, String line) {
         assertThat(read(key, text).problems())

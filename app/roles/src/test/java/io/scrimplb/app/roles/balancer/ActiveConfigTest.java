@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ActiveConfigTest {
     private static final String FILE = """
             {"load-balancer-config": {"queue-size": %s, "static-backends": [
-              {"name": "legacy", "addresses": ["10.0.0.7:1"], "domains": ["old.test"]}]}}""";
+              {"name": "legacy", "address": ["10.0.0.7:1"], "domains": ["old.test"]}]}}""";
 
     @TempDir
     private Path directory;
@@ -133,7 +133,7 @@ final class ActiveConfigTest {
         use(with(
                 Configuration.EMPTY,
                 "static-backends/legacy",
-                "{'addresses':['10.0.0.7:2','10.0.0.8:2'],'domains':['old.test']}"));
+                "{'address':['10.0.0.7:2','10.0.0.8:2'],'domains':['old.test']}"));
         awaitPorts(2, 2);
 
         use(Configuration.EMPTY);
@@ -201,7 +201,7 @@ final class ActiveConfigTest {
 
     @Test
     void aStaticBackendThatCannotBeReadIsClosedUntilItIsCorrected() {
-        String document = "{'addresses':['10.0.0.8:1'],'domains':['old.test'],'paths':['/admin']%s}";
+        String document = "{'address':['10.0.0.8:1'],'domains':['old.test'],'paths':['/admin']%s}";
 
         use(with(Configuration.EMPTY, "static-backends/admin", document.formatted(",'newer':1")));
         await().untilAsserted(() -> assertThat(applied.routes())
@@ -222,7 +222,7 @@ final class ActiveConfigTest {
         use(with(
                 Configuration.EMPTY,
                 "static-backends/db",
-                "{'addresses':'10.0.0.7:2','protocol':'tcp','listen-port':8500}"));
+                "{'address':'10.0.0.7:2','protocol':'tcp','listen-port':8500}"));
         await().until(() -> control.status().registry().applications().size() == 2);
 
         assertThat(List.of(
@@ -258,7 +258,7 @@ final class ActiveConfigTest {
     private void protectInTheFile() throws IOException {
         Files.writeString(file, """
                 {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}], "static-backends": [
-                  {"name": "legacy", "addresses": ["10.0.0.7:1"], "body-bytes": 9, "filters": [{"allow": "10.1.0.0/16"}]}]}}""");
+                  {"name": "legacy", "address": ["10.0.0.7:1"], "body-bytes": 9, "filters": [{"allow": "10.1.0.0/16"}]}]}}""");
         assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
     }
 
@@ -266,7 +266,7 @@ final class ActiveConfigTest {
     @ValueSource(strings = {"defaults/applications", "applications/legacy", "static-backends/legacy"})
     void aDocumentKeepsTheProtectionOfTheFile(String document) throws IOException {
         protectInTheFile();
-        String addresses = document.startsWith("static") ? "'addresses':'10.0.0.7:2'," : "";
+        String addresses = document.startsWith("static") ? "'address':'10.0.0.7:2'," : "";
 
         use(with(Configuration.EMPTY, document, "{" + addresses + "'filters':[{'headers':{}}]}"));
 

@@ -27,7 +27,7 @@ final class LoginMistakesTest {
     }
 
     private List<String> notes(String domain, String auth) throws Exception {
-        return file(LOGINS + ", static-backends: [{name: a, addresses: ['10.0.0.7:80'], domains: [" + domain
+        return file(LOGINS + ", static-backends: [{name: a, address: ['10.0.0.7:80'], domains: [" + domain
                         + "], filters: [{auth: {" + auth + "}}]}]")
                 .load()
                 .warnings();

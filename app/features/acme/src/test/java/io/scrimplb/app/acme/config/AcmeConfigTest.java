@@ -165,7 +165,7 @@ class AcmeConfigTest {
         assertThat(tls(
                                 http,
                                 "\"https-redirect-port\": \"off\", \"plain-ports\": [80], \"static-backends\": [{\"name\":"
-                                        + " \"a\", \"listen-port\": 80, \"addresses\": \"10.0.0.1:80\"}]")
+                                        + " \"a\", \"listen-port\": 80, \"address\": \"10.0.0.1:80\"}]")
                         .on())
                 .isTrue();
         assertThat(tls(http.replace("http-01", "auto"), "\"https-redirect-port\": \"off\"")

@@ -38,7 +38,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class AddOptions {
 
     private static final String FILES = "files";
-    private static final List<String> TARGETS = List.of("port", "application-port", "address", "addresses", FILES);
+    private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
     /**
      * The php-fpm socket paths on Debian, Fedora and Arch Linux. The Debian path is a symlink to the socket of the

@@ -209,7 +209,7 @@ function routeFields(keys) {
  */
 export function documentFields(content) {
   const port = content.port ?? content['application-port'];
-  const addresses = content.addresses ?? content.address ?? (port ? `127.0.0.1:${port}` : undefined);
+  const addresses = content.address ?? (port ? `127.0.0.1:${port}` : undefined);
   return {
     ...settingFields(content),
     ...routeFields(content),
@@ -400,7 +400,6 @@ export function routeOf(values) {
     domain: undefined,
     domains: orNothing(domainsOf(values)),
     paths: orNothing(pathsOf(values)),
-    addresses: undefined,
     container: (place === 'container' && values.container.trim()) || undefined,
     ...where,
     redirect: ((place === 'redirect' || values.redirected) && values.location.trim()) || undefined,

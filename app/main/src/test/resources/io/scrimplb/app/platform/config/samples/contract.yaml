@@ -32,7 +32,7 @@ load-balancer-config:
   trusted-proxies: [10.0.0.0/8]
   static-backends:
     - name: legacy
-      addresses: ["10.0.0.7:8080"]
+      address: ["10.0.0.7:8080"]
       listen-port: 443
       protocol: HTTP
       domains: [old.example.com]

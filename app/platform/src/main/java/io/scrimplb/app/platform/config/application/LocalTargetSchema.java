@@ -131,13 +131,11 @@ public final class LocalTargetSchema {
             "Serves a directory on this machine instead of forwarding to a port. See [Files, PHP and Unix"
                     + " sockets](../how-to/static-files.md).");
     public static final Key<List<SocketAddress>> ADDRESS = Key.of(
-                    "address",
-                    new ListType<>(
-                            "addresses", new ScalarType<>("URL, host:port or unix:PATH", LocalTargetSchema::address)),
-                    "Address on which the application listens: a URL such as http://wiki:3000, HOST:PORT or unix:PATH."
-                            + " Use this key instead of 'port'. Each address in a"
-                            + " list is one endpoint. Host names are resolved on this machine every second.")
-            .alias("addresses");
+            "address",
+            new ListType<>("addresses", new ScalarType<>("URL, host:port or unix:PATH", LocalTargetSchema::address)),
+            "Address on which the application listens: a URL such as http://wiki:3000, HOST:PORT or unix:PATH."
+                    + " Use this key instead of 'port'. Each address in a"
+                    + " list is one endpoint. Host names are resolved on this machine every second.");
 
     static final Key<String> CONTAINER = Key.of(
             "container",

@@ -2,7 +2,6 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -12,9 +11,9 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.config.TestSettings;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.PortRange;
@@ -183,7 +182,7 @@ class AnnouncementCodecTest {
             strings = {
                 "'files': '/etc'",
                 "'address': 'unix:/run/docker.sock'",
-                "'addresses': '127.0.0.1:22'",
+                "'address': '127.0.0.1:22'",
                 "'unit': 'ssh.service', 'sleep-after': '1m'",
                 "'error-pages': {'502': 'FILE'}",
                 "'protocol': 'https', 'backend-tls': {'ca': 'FILE'}",

@@ -78,13 +78,7 @@ final class LocalTargetSchemaTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "'files': '/etc'",
-                "'files': '/etc', 'addresses': 'h:1'",
-                "'address': 'unix:/s'",
-                "'addresses': 'unix:/s'"
-            })
+    @ValueSource(strings = {"'files': '/etc'", "'files': '/etc', 'address': 'h:1'", "'address': 'unix:/s'"})
     void theSharedConfigurationRefusesPaths(String keys) {
         for (String kind : List.of("static-backends", "applications")) {
             SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, Map.of("a", json("{" + keys + "}"))));

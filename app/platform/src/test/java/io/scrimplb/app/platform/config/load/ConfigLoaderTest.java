@@ -77,7 +77,7 @@ class ConfigLoaderTest {
                 .with("SCRIMP_TIMEOUTS_DRAIN", "500ms")
                 .with("SCRIMP_ALLOWED_LISTEN_PORTS", "80, 9000-9100")
                 .with("SCRIMP_ALLOWED_DOMAINS", "[\"*.Example.com\"]")
-                .with("SCRIMP_STATIC_BACKENDS", "[{\"name\": \"old\", \"addresses\": [\"[fd00::7]:80\"]}]")
+                .with("SCRIMP_STATIC_BACKENDS", "[{\"name\": \"old\", \"address\": [\"[fd00::7]:80\"]}]")
                 .load()
                 .config()
                 .loadBalancer();

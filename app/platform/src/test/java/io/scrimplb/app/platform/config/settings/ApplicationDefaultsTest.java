@@ -126,7 +126,7 @@ final class ApplicationDefaultsTest {
         List<String> announced = names(ApplicationSchema.APPLICATION.keys());
 
         Application backend = config("{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"shop\","
-                        + " \"addresses\": \"10.0.0.7:80\", \"version\": \"3\", " + ALL + "}]}}")
+                        + " \"address\": \"10.0.0.7:80\", \"version\": \"3\", " + ALL + "}]}}")
                 .loadBalancer()
                 .staticBackends()
                 .get(0);
