@@ -5,7 +5,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import javax.crypto.Mac;
 
-/** HKDF with HMAC-SHA-256 (RFC 5869). The JDK has it only from version 25 on. Stateless. */
+/**
+ * HKDF with HMAC-SHA-256 (RFC 5869). Stateless.
+ *
+ * <p>The JDK has it only from version 25 on. Bouncy Castle's gives the same keys, but would load dozens of classes at
+ * every start.
+ */
 final class Hkdf {
     private static final int HASH_BYTES = 32;
     /** RFC 5869, 2.3: at most 255 blocks. */

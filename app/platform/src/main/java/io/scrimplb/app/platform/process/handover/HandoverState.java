@@ -40,10 +40,7 @@ public record HandoverState(
                 .toList();
     }
 
-    /**
-     * Sorts the addresses into sending order, with TCP before UDP. Older Scrimp versions know only TCP listeners, and
-     * expect their descriptors first.
-     */
+    /** Sorts the addresses into sending order, which is that of the lists in {@link Sockets}: TCP before UDP. */
     private static List<ListenAddress> inOrder(Collection<ListenAddress> addresses) {
         return addresses.stream()
                 .sorted(Comparator.comparing(ListenAddress::udp))
