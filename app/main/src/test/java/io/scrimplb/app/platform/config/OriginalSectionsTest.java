@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class OriginalSectionsTest {
     @TempDir
@@ -60,12 +60,16 @@ final class OriginalSectionsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SCRIMP_LOAD_BALANCER_CONFIG_ALLOW", "SCRIMP_BACKEND_CONFIG_TUNNEL"})
-    void aVariableThatNamesASectionIsAnError(String variable) throws Exception {
+    @CsvSource({
+        "SCRIMP_LOAD_BALANCER_CONFIG_ALLOW, SCRIMP_ALLOW",
+        "SCRIMP_LOAD_BALANCER_CONFIG_LIMITS_MEMORY, SCRIMP_LIMITS_MEMORY",
+        "SCRIMP_BACKEND_CONFIG_TUNNEL, SCRIMP_TUNNEL"
+    })
+    void aVariableThatNamesASectionIsAnErrorThatNamesTheRightOne(String variable, String right) throws Exception {
         assertThat(file("{}").with(variable, "private").problems())
                 .singleElement()
                 .asString()
-                .contains(variable, "unknown variable");
+                .contains(variable, "unknown variable (did you mean " + right + "?)");
     }
 
     @Test

@@ -23,6 +23,7 @@ import io.scrimplb.membership.Role;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -136,9 +137,18 @@ final class EnvironmentLayer {
                         name.substring(PREFIX.length()),
                         key -> PREFIX + key.toUpperCase(Locale.ROOT).replace('-', '_'))
                 .map(advice -> "; " + advice)
-                .or(() -> Suggestion.closest(name, targets.keySet()).map(found -> " (did you mean " + found + "?)"))
+                .or(() -> Suggestion.closest(name, targets.keySet())
+                        .or(() -> knownEnding(name))
+                        .map(found -> " (did you mean " + found + "?)"))
                 .orElse("; there is no such key, so remove the variable");
         problems.add(new ValueOrigin.Environment(name), "", "unknown variable" + hint);
+    }
+
+    /** Finds the variable that is meant by a name with surplus leading words, such as {@code SCRIMP_LB_ALLOW}. */
+    private Optional<String> knownEnding(String name) {
+        return targets.keySet().stream()
+                .filter(known -> name.endsWith("_" + known.substring(PREFIX.length())))
+                .max(Comparator.comparingInt(String::length));
     }
 
     private Optional<ConfigNode> fromFile(String name, String fileName, Target target) {
