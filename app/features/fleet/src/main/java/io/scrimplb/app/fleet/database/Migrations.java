@@ -22,7 +22,7 @@ import org.postgresql.PGConnection;
  */
 public final class Migrations {
     private static final List<String> SCRIPTS =
-            List.of("001-configuration.sql", "002-orchestrator.sql", "003-name-characters.sql");
+            List.of("001-configuration.sql", "002-orchestrator.sql", "003-name-characters.sql", "004-address.sql");
 
     /** The schema version that this release creates. */
     public static final int LATEST = SCRIPTS.size();
