@@ -96,12 +96,6 @@ final class JsonConventions extends JacksonAnnotationIntrospector {
         return super.findEnumValues(config, type, constants, names);
     }
 
-    /** Also accepts the Java spelling, which older state files have. */
-    @Override
-    public void findEnumAliases(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[][] aliases) {
-        Arrays.setAll(aliases, index -> new String[] {constants[index].name()});
-    }
-
     /** The input can choose among the records of a sealed interface, but can never name a class. */
     @Override
     public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(MapperConfig<?> config, Annotated type) {

@@ -111,7 +111,7 @@ class JsonTest {
 
     @Test
     void optionalFieldsMayBeAbsentAndUnknownFieldsAreIgnored() {
-        Report report = Json.read(json("{'name':'a','state':'RUNNING','pause':null,'later':[1]}"), Report.class);
+        Report report = Json.read(json("{'name':'a','state':'running','pause':null,'later':[1]}"), Report.class);
 
         assertThat(report)
                 .isEqualTo(new Report("a", State.RUNNING, Optional.empty(), null, false, List.of(), Map.of()));

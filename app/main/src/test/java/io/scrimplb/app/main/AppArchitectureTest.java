@@ -48,6 +48,7 @@ final class AppArchitectureTest {
             "platform.store.credentials",
             "platform.api",
             "platform.store.embedded",
+            "platform.upgrade",
             "routing.catalogue",
             "routing.local.server",
             "routing.local",

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.MapStorage;
@@ -15,8 +18,10 @@ import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BinaryOperator;
@@ -64,12 +69,28 @@ public final class GuardTable implements Feature {
         this.storage = new MapStorage<>(
                 DEFINITION, BinaryOperator.maxBy(Guard.OLDEST_FIRST), file, 2 * Guard.MAX_ROUTES + Guard.MAX_ENDED);
         storage.keepNewest(Guard::hasEnded, Guard::stampMillis, guard -> 1, Guard.MAX_ENDED);
+        storage.salvageWith(GuardTable::salvage);
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
     }
 
-    /** A restore keeps the guards that are on the disk, because the backup may lack later protection. */
+    private static Optional<List<Guard>> salvage(String line) {
+        try {
+            JsonNode saved = Json.parse(line);
+            return Optional.of(List.of(Guard.ofUnreadable(
+                    Json.read(saved.path("route"), Route.class),
+                    saved.path("application").asText(),
+                    saved.findValuesAsText("hash"))));
+        } catch (JsonProcessingException | IllegalArgumentException noRoute) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * A restore keeps the guards that are on the disk, because the backup may lack later protection. That includes guards
+     * of another format, which still close their routes.
+     */
     public static MergedFiles mergedOnRestore() {
-        return MergedFiles.ofTable(FILE, DEFINITION.codec().decoder()::decode);
+        return MergedFiles.ofTable(FILE, line -> salvage(line).orElseThrow());
     }
 
     @Override

@@ -63,8 +63,6 @@ public final class SavedBackends {
      * @param lastSeen when the backend was last in the cluster; null if it was still a member when the file was written
      * @param announcement the backend's applications, encoded as in messages between load balancers
      * @param balancer whether the member is another load balancer with applications of its own
-     * @param own false in newly written files. Older files also stored the load balancer's own applications, and marked
-     *     that entry with true
      */
     @Json.EmptyIfMissing
     private record Entry(
@@ -73,8 +71,7 @@ public final class SavedBackends {
             String address,
             int port,
             @JsonProperty("told") JsonNode announcement,
-            @JsonInclude(NON_DEFAULT) boolean balancer,
-            @JsonInclude(NON_DEFAULT) boolean own) {}
+            @JsonInclude(NON_DEFAULT) boolean balancer) {}
 
     private final SavedState file;
     private final ClusterMark cluster;
@@ -155,8 +152,7 @@ public final class SavedBackends {
                         address,
                         member.address().getPort(),
                         relayed,
-                        member.role() == Role.LOAD_BALANCER,
-                        false));
+                        member.role() == Role.LOAD_BALANCER));
             }
         }
         return Json.text(new Document(cluster.text(), now, entries));
@@ -164,7 +160,11 @@ public final class SavedBackends {
 
     private List<SavedBackend> parse(String text) {
         Document document = Json.read(text, Document.class);
-        wereNone = document.backends().stream().allMatch(Entry::own);
+        if (document.backends().stream()
+                .anyMatch(entry -> toBackend(entry, document.written()).isEmpty())) {
+            throw new IllegalArgumentException("an unreadable backend");
+        }
+        wereNone = document.backends().isEmpty();
         String mark = document.cluster();
         if (!cluster.isSameCluster(mark) || document.written().plus(MAX_AGE).isBefore(clock.instant())) {
             return List.of();
@@ -180,7 +180,7 @@ public final class SavedBackends {
         for (Entry entry : document.backends()) {
             Instant lastSeen = Objects.requireNonNullElse(entry.lastSeen(), document.written())
                     .plus(shift);
-            if (!entry.own() && !lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
+            if (!lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
                 toBackend(entry, lastSeen).ifPresent(known::add);
             }
         }

@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.process.state.ChangedSecrets;
 import io.scrimplb.app.platform.process.state.Restoration;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateFormat;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
@@ -187,6 +188,7 @@ final class BackupCommands {
                         : Backup.read(archive);
                 Restoration restoration = new Restoration(backup, StateDirectory.usual());
                 List<String> secrets = changedSecrets(restoration);
+                boolean goesBack = hasLaterFormat(restoration);
                 List<Path> kept = dryRun.getAsBoolean() ? List.of() : run(restoration);
                 context.out()
                         .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
@@ -197,6 +199,11 @@ final class BackupCommands {
                             .println("Warning: restoring undoes the change of these secrets. If an old value is"
                                     + " compromised, change it again before you start Scrimp LB:");
                     secrets.forEach(place -> context.out().println("  " + UntrustedText.printable(place)));
+                }
+                if (goesBack) {
+                    context.out()
+                            .println("Warning: a newer release has written the present state, and this one may not be"
+                                    + " able to read its revocations. Check 'scrimp token list' after the start.");
                 }
                 kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
@@ -226,6 +233,12 @@ final class BackupCommands {
                 FileDefaultsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
+    }
+
+    private static boolean hasLaterFormat(Restoration restoration) {
+        return restoration.steps().stream()
+                .flatMap(step -> Stream.of(Role.values()).map(role -> new StateFormat(step.target(), role)))
+                .anyMatch(StateFormat::isLater);
     }
 
     private static List<String> changedSecrets(Restoration restoration) {

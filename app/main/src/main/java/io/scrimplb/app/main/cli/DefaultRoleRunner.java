@@ -20,6 +20,7 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -65,6 +66,12 @@ final class DefaultRoleRunner implements RoleRunner {
                                     : "to change it, " + Installation.CURRENT.flagAdvice("FLAGS"))
                             + ". A second one needs its own state-dir");
         }
+        var upgrade = new StateUpgrade(state, Role.LOAD_BALANCER);
+        if (replaces) {
+            upgrade.check();
+        } else {
+            upgrade.run();
+        }
         boolean joins = ClusterBootstrap.mayChangeCluster(config.config());
         if (joins) {
             requireNoSharedSettings(state);
@@ -103,6 +110,7 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public int runBackend(LoadedConfig config) throws StartException {
+        new StateUpgrade(config.config().loadBalancer().tls().statePath(), Role.BACKEND).run();
         MemorySaver.start(Role.BACKEND, OptionalLong.empty());
         return run(config, Role.BACKEND, (complete, signals) -> {
             Backend backend = Backend.start(

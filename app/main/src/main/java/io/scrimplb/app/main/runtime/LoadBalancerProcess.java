@@ -18,11 +18,13 @@ import io.scrimplb.app.platform.process.handover.SuccessorProcess;
 import io.scrimplb.app.platform.process.jvm.CompilerPriority;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
 import io.scrimplb.app.roles.balancer.ListenAddresses;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.WakeProgress;
@@ -119,8 +121,12 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         StateDirectory state =
                 new StateDirectory(config.config().loadBalancer().tls().statePath());
         Optional<RunningProcess> before = replaces ? find(state) : Optional.empty();
+        var upgrade = new StateUpgrade(state.path(), Role.LOAD_BALANCER);
+        if (replaces && before.isEmpty()) {
+            upgrade.run();
+        }
         LoadBalancer started = before.isPresent()
-                ? replace(config, before.get(), signals)
+                ? replace(config, before.get(), upgrade, signals)
                 : start(config, new HandoverState(opened, List.of(), 0, 0, Set.of()), false);
         LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
@@ -171,7 +177,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 StartException.Kind.FAILED, "the running load balancer was not replaced and keeps running: " + why);
     }
 
-    private static LoadBalancer replace(LoadedConfig config, RunningProcess before, SignalLoop signals)
+    private static LoadBalancer replace(
+            LoadedConfig config, RunningProcess before, StateUpgrade upgrade, SignalLoop signals)
             throws StartException {
         try (before) {
             ProxyOptions.Transport transport = config.config().loadBalancer().transport();
@@ -190,21 +197,26 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 before.abort(STOPPED);
                 throw failure(STOPPED);
             }
-            return replace(config, before, before.takeOver(), signals);
+            return replace(config, before, before.takeOver(), upgrade, signals);
         } catch (HandoverException e) {
             throw failure(e.getMessage());
         }
     }
 
     private static LoadBalancer replace(
-            LoadedConfig config, RunningProcess before, HandoverState handedOver, SignalLoop signals)
+            LoadedConfig config,
+            RunningProcess before,
+            HandoverState handedOver,
+            StateUpgrade upgrade,
+            SignalLoop signals)
             throws StartException, HandoverException {
         LoadBalancer next;
         try {
             checkNewAddresses(config, handedOver.sockets().keySet());
+            upgrade.beginReplacing();
             next = start(config, handedOver, true);
         } catch (StartException | RuntimeException | Error e) {
-            before.abort(String.valueOf(e.getMessage()));
+            abort(before, upgrade, e);
             throw e;
         }
         try {
@@ -230,13 +242,25 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                     : before.dismiss(next.proxy().handover().shared());
             next.proxy().handover().takeOver(datagrams.ports());
             next.proxy().handover().shareOnly(Set.of());
+            upgrade.finish();
             return next;
         } catch (StartException | HandoverException | RuntimeException | Error e) {
             next.release();
-            before.abort(String.valueOf(e.getMessage()));
+            abort(before, upgrade, e);
             next.drain();
             next.close();
             throw e;
+        }
+    }
+
+    /** Hands the state directory back in the format of the old process, which then resumes its work. */
+    private static void abort(RunningProcess before, StateUpgrade upgrade, Throwable cause) {
+        try {
+            upgrade.undo();
+        } catch (IOException e) {
+            log.warn("the upgrade of the state directory cannot be undone: {}", IoErrorText.text(e));
+        } finally {
+            before.abort(String.valueOf(cause.getMessage()));
         }
     }
 
@@ -415,6 +439,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         for (int attempt = 1; !signals.isOver(); attempt++) {
             String fault;
             try {
+                var upgrade = new StateUpgrade(state.path(), Role.LOAD_BALANCER);
+                upgrade.undo();
+                upgrade.check();
                 HandoverState handedOver = offer().copy(state);
                 succeed(before, before.startAgain(handedOver), handedOver);
                 return;

@@ -178,7 +178,7 @@ class RevocationIT {
         MachineKey thief = MachineKey.generate();
         for (EnrollmentClient client :
                 List.of(token(secret, "thief").enrollmentClient(), thief.enrollmentClient(secret))) {
-            String request = "{\"role\":\"BACKEND\",\"key\":\"" + thief.publicKey() + "\"}";
+            String request = "{\"role\":\"backend\",\"key\":\"" + thief.publicKey() + "\"}";
             assertThat(client.ask(balancer.clusterAddress(), request.getBytes(StandardCharsets.UTF_8)))
                     .asString()
                     .contains("has no record of");
@@ -208,7 +208,7 @@ class RevocationIT {
         served("shop");
         MachineKey key = MachineKey.generate();
         ObjectNode request =
-                Site.object().put("role", "BACKEND").put("host", "shop").put("key", key.publicKey());
+                Site.object().put("role", "backend").put("host", "shop").put("key", key.publicKey());
         request.put("proof", key.proofFor(token.key().id()));
         assertThat(token.enrollmentClient().ask(balancer.clusterAddress(), JSON.writeValueAsBytes(request)))
                 .asString()

@@ -225,7 +225,7 @@ class ReplaceIT {
         assertThat(directory.resolve("pid.needs-restart")).exists();
     }
 
-    private static void awaitReplaceable(Scrimp running, int failures) throws Exception {
+    static void awaitReplaceable(Scrimp running, int failures) throws Exception {
         Waiting.until(
                 "it can be replaced again",
                 () -> running.stderr().stream()

@@ -41,7 +41,7 @@ class SmallProcessesIT {
     /** The training run does not load every library class that a process may need. */
     private static final int MOST_FROM_THE_JAR = 100;
 
-    private static final long MOST_JAR_BYTES = 45_000_000;
+    private static final long MOST_JAR_BYTES = 48_000_000;
 
     @RegisterExtension
     final Rig rig = new Rig();

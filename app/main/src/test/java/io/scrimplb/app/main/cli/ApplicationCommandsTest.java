@@ -26,6 +26,7 @@ import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Claims;
@@ -637,6 +638,7 @@ class ApplicationCommandsTest {
         Path former = Files.createDirectory(directory.resolve("state/cluster/apps.d"));
         Files.writeString(former.resolve("pages.yaml"), "{domains: a.test, paths: /pages, files: " + link + "}");
         Files.writeString(former.resolveSibling("added-files.json"), "{}");
+        new StateUpgrade(directory.resolve("state"), Role.LOAD_BALANCER).run();
         startBalancer();
 
         assertThat(get("/pages/")).doesNotContain("token");
@@ -704,6 +706,7 @@ class ApplicationCommandsTest {
         String text = "{domains: a.test, paths: /pages, files: " + siteWithPage("opt", "page") + "}";
         Files.writeString(former.resolve("pages.yaml"), text);
         Path marker = Files.writeString(former.resolveSibling("added-files.json"), "{}");
+        new StateUpgrade(directory.resolve("state"), Role.LOAD_BALANCER).run();
         startBalancer();
 
         assertThat(get("/pages/")).isEqualTo("page");

@@ -32,6 +32,11 @@ public enum Installation {
         };
     }
 
+    /** Like {@link #command}, for a command that runs while Scrimp LB is stopped. */
+    public String commandWhileStopped(String arguments) {
+        return this == IMAGE ? pipedInNewContainer() + " " + arguments : command(arguments);
+    }
+
     /** Completes "run this command …" so that the command may access the running process and its state. */
     public String withAccess() {
         return switch (this) {

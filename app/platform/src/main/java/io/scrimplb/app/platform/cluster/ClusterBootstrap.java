@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateFormat;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -154,9 +155,12 @@ public final class ClusterBootstrap {
     }
 
     private static Optional<SavedCredential> ofLoadBalancer(ScrimpConfig config) throws StartException {
-        return SavedCredential.readIfAllowed(
-                        SavedCredential.directory(config.loadBalancer().tls().statePath(), Role.LOAD_BALANCER))
-                .stream()
+        Path state = config.loadBalancer().tls().statePath();
+        if (Files.isReadable(
+                SavedCredential.directory(state, Role.LOAD_BALANCER).path())) {
+            new StateFormat(state, Role.LOAD_BALANCER).requireAtMost(StateFormat.CURRENT);
+        }
+        return SavedCredential.readIfAllowed(SavedCredential.directory(state, Role.LOAD_BALANCER)).stream()
                 .findFirst()
                 .filter(SavedCredential::isComplete);
     }

@@ -256,15 +256,6 @@ public final class SharedConfigReader {
 
     /** Reports a document name that is not a valid application name, because such a document would never apply. */
     private static void checkName(String name, Values values, ProblemList found) {
-        if (name.contains("@")) {
-            found.add(
-                    values.origin(),
-                    "",
-                    "a name no longer includes a domain; move these settings to applications/"
-                            + name.substring(0, name.indexOf('@'))
-                            + ", and delete this document. If it has filters, that application answers 503 until then");
-            return;
-        }
         try {
             ScalarTypes.NAME.parse(name);
         } catch (BadValueException bad) {

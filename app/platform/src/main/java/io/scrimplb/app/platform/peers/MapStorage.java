@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.peers;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.membership.Member;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -46,6 +48,8 @@ public final class MapStorage<V> implements TableStorage<V> {
     private final Map<String, V> entries = new ConcurrentHashMap<>();
     private final List<Consumer<List<V>>> listeners = new CopyOnWriteArrayList<>();
     private Predicate<V> isExpired = entry -> false;
+    private Predicate<V> isUnreadable = entry -> false;
+    private Function<String, Optional<List<V>>> salvage = line -> Optional.empty();
     private Predicate<V> countsTowardsLimit = entry -> true;
     private ChangeCondition<V> isMinor = (before, after) -> false;
     private final List<Budget<V>> budgets = new ArrayList<>();
@@ -104,23 +108,42 @@ public final class MapStorage<V> implements TableStorage<V> {
         listeners.add(listener);
     }
 
-    /** Reads the file of an earlier run, without notifying the listeners. A damaged line is skipped. Blocks. */
+    /** Sets a test for saved entries that can be decoded but are damaged all the same. */
+    public void unreadableIf(Predicate<V> condition) {
+        isUnreadable = condition;
+    }
+
+    /** Sets what holds in place of a saved line that cannot be read. The function returns empty if it cannot tell. */
+    public void salvageWith(Function<String, Optional<List<V>>> function) {
+        salvage = function;
+    }
+
+    /** Reads the file of an earlier run, without notifying the listeners. An unreadable line is a problem. Blocks. */
     public void load() {
         load(entry -> true);
     }
 
     /** Like {@link #load()}, but ignores the entries that fail {@code isUsable}. */
     public void load(Predicate<V> isUsable) {
-        restore(file.readLines(definition.codec().decoder()::decode), isUsable);
+        restore(file.readLines(this::parse, salvage), isUsable);
     }
 
     /**
-     * Like {@link #load()}, but skips nothing.
+     * Like {@link #load(Predicate)}, but skips no line.
      *
-     * @throws StartException if the file is damaged or unreadable. The message ends with {@code remedy}
+     * @throws StartException if the file cannot be opened or a line cannot be salvaged. The message ends with {@code
+     *     remedy}
      */
-    public void loadIntact(String remedy) throws StartException {
-        restore(file.readIntactLines(definition.codec().decoder()::decode, remedy), entry -> true);
+    public void loadEveryLine(Predicate<V> isUsable, String remedy) throws StartException {
+        restore(file.readEveryLine(this::parse, salvage, remedy), isUsable);
+    }
+
+    private List<V> parse(String line) throws IOException {
+        List<V> decoded = definition.codec().decoder().decode(line);
+        if (decoded.stream().anyMatch(isUnreadable)) {
+            throw new IOException("a damaged entry");
+        }
+        return decoded;
     }
 
     private void restore(List<List<V>> lines, Predicate<V> isUsable) {
@@ -128,11 +151,6 @@ public final class MapStorage<V> implements TableStorage<V> {
         if (!entries.isEmpty()) {
             file.setContentSource(text());
         }
-    }
-
-    /** Adds entries that are already on disk elsewhere. Neither saves them nor notifies the listeners. */
-    public void preload(List<V> saved) {
-        mergeIntoMap(saved);
     }
 
     private Supplier<String> text() {

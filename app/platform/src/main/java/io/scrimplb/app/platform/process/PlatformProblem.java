@@ -47,6 +47,18 @@ public enum PlatformProblem implements ProblemCode {
             "{machine} cannot save its state",
             "{file} cannot be written: {error}. As a result, {consequence}.",
             "Check the free space and the permissions of the state directory.")),
+    STATE_UNREADABLE(error(
+            "saved state",
+            "{machine} cannot read part of its saved state",
+            "{file} cannot be read in full: {error}. Scrimp LB runs without the unreadable part, and keeps a copy"
+                    + " before it changes the file.",
+            "Repair or delete that part and restart, or restore a backup.")),
+    STATE_SET_ASIDE(error(
+            "saved state",
+            "{machine} has set aside part of its saved state",
+            "{file} is the copy of a file that could not be read in full. Its unreadable records are not in use.",
+            "Check your applications and their protection, and repeat any change that is missing. Then delete that"
+                    + " copy.")),
     CLOCKS_DIFFER(warning(
             "clock",
             "The clocks of {name} and {machine} differ",

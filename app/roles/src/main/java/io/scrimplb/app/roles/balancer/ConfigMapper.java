@@ -41,7 +41,7 @@ final class ConfigMapper {
                 config.allowedListenPorts(),
                 config.allowedDomains(),
                 defaultPort(tls, listen),
-                config.defaults().with(shared.withFormerNamesClosed()),
+                config.defaults().with(shared),
                 tls(tls, listen),
                 consoleDomain);
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(

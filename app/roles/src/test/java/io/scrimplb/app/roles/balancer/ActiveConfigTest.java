@@ -242,19 +242,6 @@ final class ActiveConfigTest {
         return config.newProblems(Configuration.EMPTY, with(Configuration.EMPTY, "applications/db", document));
     }
 
-    @Test
-    void filtersUnderANameOfAnEarlierBuildCloseTheApplicationUntilTheyAreMoved() {
-        use(with(Configuration.EMPTY, "applications/legacy@old.test", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
-
-        await().untilAsserted(() -> assertThat(applied.upstreams())
-                .isNotEmpty()
-                .allMatch(upstream -> upstream.endpoints().isEmpty()));
-        assertThat(config.problems().toString()).contains("move these settings to applications/legacy");
-
-        use(with(Configuration.EMPTY, "applications/legacy", "{'filters':[{'allow':'10.0.0.0/8'}]}"));
-        awaitPorts(1);
-    }
-
     private void protectInTheFile() throws IOException {
         Files.writeString(file, """
                 {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}], "static-backends": [

@@ -39,10 +39,10 @@ public record FileDefaults(
     /**
      * The access filters of one source.
      *
-     * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if an earlier build did not record it
+     * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if the file is unknown
      * @param audiences whom the filters admit; empty if that is unknown
      * @param summary the filters in the operator's words
-     * @param store where the document is kept; empty for other sources, and if an earlier build did not record it
+     * @param store where the document is kept; empty for other sources, and if that is unknown
      * @param lost whether the filters are gone, although their source has not withdrawn them
      */
     public record Place(
@@ -94,20 +94,6 @@ public record FileDefaults(
     public static final Comparator<FileDefaults> OLDEST_FIRST = Comparator.comparingLong(FileDefaults::updatedMillis)
             .thenComparingInt(defaults -> defaults.hashes().size())
             .thenComparing(FileDefaults::toString);
-
-    /** Completes the records of earlier builds, which have only hashes and a stamp. */
-    public FileDefaults {
-        updatedMillis = Math.max(updatedMillis, stampMillis);
-        if (places.isEmpty() && !hashes.isEmpty()) {
-            places = List.of(new Place(
-                    new Origin(Origin.Kind.FILE, "", stampMillis),
-                    hashes,
-                    List.of(),
-                    "access filters",
-                    Optional.empty(),
-                    false));
-        }
-    }
 
     /** Returns the entry of a load balancer that has never had such filters. */
     public static FileDefaults none(String id, String machine) {

@@ -4,6 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.Route;
 import java.util.Comparator;
@@ -29,7 +30,7 @@ import java.util.List;
 public record Guard(
         Route route,
         String application,
-        List<Protection> protections,
+        @JsonProperty(required = true) List<Protection> protections,
         boolean sharesServer,
         boolean removed,
         long stampMillis,
@@ -48,6 +49,9 @@ public record Guard(
             .thenComparingLong(Guard::stampMillis)
             .thenComparingInt(guard -> guard.protections().size())
             .thenComparing(Guard::toString);
+
+    /** The source of the protections in {@link #ofUnreadable}. */
+    static final String UNREADABLE = "unreadable";
 
     /** The layers of settings whose access filters count. Defaults are guarded by {@link DefaultsCheck}. */
     public enum Layer {
@@ -117,6 +121,21 @@ public record Guard(
 
     public Guard {
         protections = List.copyOf(protections);
+    }
+
+    /**
+     * Returns a guard for a route whose saved guard cannot be read. It is older than any other, so the copy of another load
+     * balancer replaces it, and so does a definition that restricts every request.
+     *
+     * @param hashes the {@linkplain Protection#hash hashes} that could be read, with which the same filters keep the route
+     */
+    public static Guard ofUnreadable(Route route, String application, List<String> hashes) {
+        List<Protection> protections = (hashes.isEmpty() ? List.of(UNREADABLE) : hashes)
+                .stream()
+                        .map(hash -> new Protection(
+                                Layer.DEFINITION, hash, "", false, UNREADABLE, 0, List.of(), List.of(), List.of(), 0))
+                        .toList();
+        return new Guard(route, application, protections, true, false, 0, 0);
     }
 
     public boolean hasEnded() {

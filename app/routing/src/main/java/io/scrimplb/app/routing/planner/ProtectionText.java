@@ -107,6 +107,9 @@ final class ProtectionText {
 
     /** Reads a {@link Definition#identity}. */
     private static String place(Protection protection) {
+        if (protection.layer() == Guard.Layer.DEFINITION && protection.source().equals(Guard.UNREADABLE)) {
+            return "a saved record that cannot be read";
+        }
         String[] identity = protection.source().split(" ", 3);
         if (protection.layer() == Guard.Layer.OVERRIDE || identity.length < 3) {
             return "the console or 'scrimp add'";

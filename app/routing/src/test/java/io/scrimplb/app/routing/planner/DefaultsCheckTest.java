@@ -266,9 +266,10 @@ class DefaultsCheckTest {
     }
 
     @Test
-    void theEntryOfAnEarlierBuildIsWithdrawnByAnyFileThatIsPresent() throws Exception {
+    void filtersFromAnUnknownFileAreWithdrawnByAnyFileThatIsPresent() throws Exception {
         own = Json.read(Json.parse("""
-                {"id": "id1", "machine": "lb1", "keys": ["'allow'"], "hashes": ["abc"], "stamp-millis": 9}
+                {"id": "id1", "machine": "lb1", "hashes": ["abc"], "stamp-millis": 9, "updated-millis": 9, "places": [
+                  {"origin": {"kind": "file", "id": "", "time-millis": 9}, "summary": "access filters", "hashes": ["abc"]}]}
                 """), FileDefaults.class);
 
         assertThat(serves()).isFalse();
@@ -303,8 +304,8 @@ class DefaultsCheckTest {
 
     @Test
     void newFiltersBindAPeerThatHasRemovedItsOwnEvenIfTheClockIsBehind() {
-        var peer =
-                new FileDefaults("id2", "lb2", List.of(), NOW.toEpochMilli() + 500, List.of(), Optional.empty(), 0, 0);
+        long stamp = NOW.toEpochMilli() + 500;
+        var peer = new FileDefaults("id2", "lb2", List.of(), stamp, List.of(), Optional.empty(), stamp, 0);
         table = List.of(peer);
         servesWithFile("a", ALLOW, 1);
         continueOnASecondLoadBalancer();

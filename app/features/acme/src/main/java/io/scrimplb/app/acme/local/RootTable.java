@@ -33,6 +33,7 @@ final class RootTable {
                 new MapStorage<>(DEFINITION, BinaryOperator.maxBy(Comparator.comparing(Root::state)), file, MAX_ROOTS);
         storage.limitOnly(root -> root.state() != Root.State.RETIRED);
         storage.expireIf(root -> !storage.values().contains(root) && !root.isIntact());
+        storage.unreadableIf(root -> !root.isIntact());
         this.shared = new SealedTable<>(DEFINITION, storage, LocalCa.HELLO_TOPIC, peers, roster, worker, isTrusted);
     }
 

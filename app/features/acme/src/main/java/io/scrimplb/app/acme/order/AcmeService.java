@@ -272,7 +272,7 @@ public final class AcmeService implements Feature {
     }
 
     private void updateProblems() {
-        List<Problem> found = new ArrayList<>();
+        List<Problem> found = new ArrayList<>(state.readProblems());
         state.certificates().diskProblem().ifPresent(found::add);
         state.writeProblem().ifPresent(error -> found.add(AcmeProblem.ACME_STATE_NOT_SAVED.of(arg("error", error))));
         List<String> silent = state.members().nonParticipants(state.now());

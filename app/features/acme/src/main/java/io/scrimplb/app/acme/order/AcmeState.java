@@ -1,6 +1,8 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.UnreadableFiles;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import java.io.IOException;
@@ -9,9 +11,11 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +34,7 @@ final class AcmeState {
 
     private final Clock clock;
     private final StateDirectory directory;
+    private final UnreadableFiles unreadable;
     private final CertificateStore certificates;
     private final OrderLedger ledger = new OrderLedger();
     private final AcmeOrder.PendingKeys pendingKeys = new AcmeOrder.PendingKeys();
@@ -46,13 +51,15 @@ final class AcmeState {
     AcmeState(StateDirectory directory, Clock clock) {
         this.clock = clock;
         this.directory = directory;
+        this.unreadable = new UnreadableFiles(directory);
         this.certificates = new CertificateStore(directory.below("certificates"));
         this.challenges = new ActiveChallenges(clock, members);
     }
 
     /** Reads everything from disk. */
     void load() {
-        certificates.load().forEach(problem -> log.warn("{}", problem));
+        certificates.load();
+        unreadable.findKept();
         readLedger();
         account = readAccount().filter(kept -> !ledger.isLost(kept)).orElse(null);
         // Report an unwritable directory right away.
@@ -67,9 +74,9 @@ final class AcmeState {
             }
 
         } catch (IllegalArgumentException e) {
-            log.warn("ignoring {}: {}", directory.path().resolve(LEDGER), e.getMessage());
+            unreadable.report(LEDGER, "it is damaged");
         } catch (IOException e) {
-            log.warn("ignoring {}: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
+            unreadable.report(LEDGER, IoErrorText.text(e));
         }
     }
 
@@ -78,22 +85,15 @@ final class AcmeState {
             Optional<String> text = directory.read(ACCOUNT);
             return text.isPresent() ? Optional.of(AcmeAccount.read(text.get())) : Optional.empty();
         } catch (IOException | GeneralSecurityException e) {
-            log.warn("ignoring {}: {}", directory.path().resolve(ACCOUNT), IoErrorText.text(e));
-            setAccountAside();
+            unreadable.report(ACCOUNT, IoErrorText.text(e));
             return Optional.empty();
         }
     }
 
-    /**
-     * Renames an unreadable account file, so that a newly created account does not overwrite it. The operator may still
-     * be able to repair the file.
-     */
-    private void setAccountAside() {
-        try {
-            log.warn("the file was renamed to {}", directory.setAside(ACCOUNT));
-        } catch (IOException e) {
-            log.warn("cannot rename the file: {}", IoErrorText.text(e));
-        }
+    /** Returns the problems of the files that cannot be read. */
+    List<Problem> readProblems() {
+        return Stream.concat(unreadable.problems().stream(), certificates.readProblems().stream())
+                .toList();
     }
 
     /**
@@ -259,6 +259,7 @@ final class AcmeState {
 
     private boolean write(String name, String text) {
         try {
+            unreadable.keep(name);
             directory.write(name, text);
             unwritten.remove(name);
             return true;

@@ -4,12 +4,12 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.UnreadableFiles;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -51,6 +51,7 @@ final class CertificateStore {
     static final int MAX_CERTIFICATES = 2 * WantedCertificates.MAX_HOSTS;
 
     private final StateDirectory directory;
+    private final UnreadableFiles unreadable;
     private final int most;
     private final SortedMap<String, IssuedCertificate> certificates = new TreeMap<>();
 
@@ -64,16 +65,13 @@ final class CertificateStore {
     /** @param most the maximum number of certificates to keep; must exceed the number of hosts that need one */
     CertificateStore(StateDirectory directory, int most) {
         this.directory = directory;
+        this.unreadable = new UnreadableFiles(directory);
         this.most = most;
     }
 
-    /**
-     * Loads all certificate files.
-     *
-     * @return one error message for each file that could not be read
-     */
-    List<String> load() {
-        List<String> problems = new ArrayList<>();
+    /** Loads all certificate files. */
+    void load() {
+        unreadable.findKept();
         try {
             for (String name : directory.names(ENDING)) {
                 String host = name.substring(0, name.length() - ENDING.length()).replace(WILDCARD_ON_DISK, WILDCARD);
@@ -83,13 +81,17 @@ final class CertificateStore {
                         certificates.put(host, IssuedCertificate.read(host, text.get()));
                     }
                 } catch (IOException | GeneralSecurityException e) {
-                    problems.add(directory.path().resolve(name) + " is not used: " + IoErrorText.text(e));
+                    unreadable.report(name, IoErrorText.text(e));
                 }
             }
         } catch (IOException e) {
-            problems.add(directory.path() + " cannot be read: " + IoErrorText.text(e));
+            log.warn("{} cannot be read: {}", directory.path(), IoErrorText.text(e));
         }
-        return problems;
+    }
+
+    /** Returns the problems of the files that cannot be read. */
+    List<Problem> readProblems() {
+        return unreadable.problems();
     }
 
     Optional<IssuedCertificate> certificate(String host) {
@@ -176,6 +178,7 @@ final class CertificateStore {
 
     private void save(IssuedCertificate certificate) {
         try {
+            unreadable.keep(file(certificate.host()));
             directory.write(file(certificate.host()), certificate.pem());
             unsaved.remove(certificate.host());
         } catch (IOException e) {

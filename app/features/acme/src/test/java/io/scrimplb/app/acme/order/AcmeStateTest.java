@@ -81,14 +81,15 @@ class AcmeStateTest {
     }
 
     @Test
-    void anUnreadableAccountIsRenamedAndNotOverwritten() throws Exception {
+    void anUnreadableAccountIsReportedAndNotOverwritten() throws Exception {
         Path file = directory.resolve("account.json");
         for (String text : new String[] {"broken", "broken again"}) {
             Files.writeString(file, text);
             AcmeState state = state(directory);
             state.load();
             assertThat(state.account()).isEmpty();
-            assertThat(file).doesNotExist();
+            assertThat(state.readProblems()).isNotEmpty();
+            assertThat(state.add(account())).isTrue();
         }
         assertThat(directory.resolve("account.json.unreadable")).hasContent("broken");
         assertThat(directory.resolve("account.json.unreadable-2")).hasContent("broken again");

@@ -28,7 +28,8 @@ class CertificateStoreTest {
         }
 
         CertificateStore again = new CertificateStore(new StateDirectory(directory));
-        assertThat(again.load()).isEmpty();
+        again.load();
+        assertThat(again.readProblems()).isEmpty();
 
         assertThat(again.all()).containsExactlyInAnyOrderElementsOf(store.all());
         assertThat(again.certificate("*.example.com").orElseThrow().key())
@@ -46,12 +47,18 @@ class CertificateStoreTest {
 
         CertificateStore again = new CertificateStore(new StateDirectory(directory));
 
-        assertThat(again.load())
+        again.load();
+        assertThat(again.readProblems())
+                .extracting(Problem::message)
                 .hasSize(2)
-                .anyMatch(line -> line.contains("cut.example.com.pem is not used"))
+                .anyMatch(line -> line.contains("cut.example.com.pem cannot be read"))
                 .anyMatch(line -> line.contains("it is not for other.example.com"))
                 .noneMatch(line -> line.contains("BEGIN"));
         assertThat(again.all()).extracting(IssuedCertificate::host).containsExactly("good.example.com");
+
+        String cutText = Files.readString(cut);
+        again.add(authority.issue("cut.example.com", NOW, NOW.plusSeconds(60)), Set.of());
+        assertThat(directory.resolve("cut.example.com.pem.unreadable")).hasContent(cutText);
     }
 
     @Test

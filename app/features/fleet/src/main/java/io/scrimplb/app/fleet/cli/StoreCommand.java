@@ -11,10 +11,12 @@ import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateFormat;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.roles.balancer.ActiveConfig;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
@@ -123,6 +125,9 @@ public final class StoreCommand {
                         () -> new CommandFailure(ExitCode.CONFIGURATION, "no database is configured; set store.url"));
         StoreConfig.Type to = target == null ? null : target.getValue();
         StateDirectory state = new StateDirectory(config.tls().statePath());
+        if (to != null) {
+            new StateFormat(state.path(), Role.LOAD_BALANCER).requireAtMost(StateFormat.CURRENT);
+        }
         try (Connection connection = new Database(asOwner(login)).open("command")) {
             if (keepDays != null) {
                 long deleted = StoreMaintenance.prune(connection, ActiveConfig.rules(), keepDays.<Integer>getValue());

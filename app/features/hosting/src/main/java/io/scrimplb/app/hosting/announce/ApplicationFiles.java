@@ -32,9 +32,6 @@ import org.slf4j.LoggerFactory;
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
 
-    /** This state file exists only if an earlier version has exempted the default directory from {@code allowed-dirs}. */
-    private static final String FORMER_EXEMPTION = "added-files.json";
-
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     private final Optional<DirectoryApplications> source;
@@ -95,7 +92,7 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Keeps the applications of the default directory working after an upgrade, or after {@code application-config-dir} has
+     * Keeps the applications of the default directory working after {@code application-config-dir} has
      * been set.
      *
      * @return a problem for each file that is not served
@@ -107,9 +104,6 @@ final class ApplicationFiles implements ApplicationSource {
         for (ApplicationFile file : former.files()) {
             try {
                 files.hold();
-                if (Files.exists(files.path(FORMER_EXEMPTION))) {
-                    allow(file.missingAllowedDirs()).forEach(log::info);
-                }
                 if (!Files.isSameFile(former.path(), target.path())) {
                     move(file.withMissingDirsAllowed(), target);
                 }
@@ -117,9 +111,6 @@ final class ApplicationFiles implements ApplicationSource {
                 problems.add(HostingProblem.APPLICATION_FILE_LEFT_BEHIND.of(
                         arg("file", file.path()), arg("directory", target.path()), arg("error", IoErrorText.text(e))));
             }
-        }
-        if (problems.isEmpty()) {
-            var unused = files.path(FORMER_EXEMPTION).toFile().delete();
         }
         return problems;
     }

@@ -96,15 +96,16 @@ final class HistoryFile {
         return Base64.getEncoder().encodeToString(compressed.toByteArray());
     }
 
-    /** Verifies the checksum of a file and decodes it. A file in another format is ignored. */
+    /** Verifies the checksum of a file and decodes it. */
     static void decode(String text, Reader reader) throws IOException {
         byte[] compressed = Base64.getDecoder().decode(text);
         try (Input whole = new Input(compressed);
                 Input in = new Input(compressed)) {
             whole.transferTo(OutputStream.nullOutputStream());
-            if (in.readByte() == FORMAT) {
-                reader.read(in);
+            if (in.readByte() != FORMAT) {
+                throw new IOException("another format");
             }
+            reader.read(in);
         }
     }
 

@@ -3,6 +3,8 @@ package io.scrimplb.app.platform.config.application;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -44,6 +46,9 @@ public record AddedDirs(Path state) {
         List<String> lines = paths.stream().map(PathText::of).distinct().toList();
         if (lines.stream().anyMatch(line -> line.contains("\n") || line.contains("\r"))) {
             throw new IOException("a path with a line break cannot be added to allowed-dirs");
+        }
+        if (Files.exists(file()) && !Files.isReadable(file())) {
+            throw new AccessDeniedException(file().toString(), null, "its entries cannot be read, and would be lost");
         }
         new StateDirectory(state)
                 .write(NAME, lines.stream().map(line -> line + "\n").collect(Collectors.joining()));

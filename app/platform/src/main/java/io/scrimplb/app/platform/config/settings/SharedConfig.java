@@ -5,7 +5,6 @@ import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,24 +103,6 @@ public record SharedConfig(
      */
     public Lineage lineage(String document) {
         return lineages.getOrDefault(document, Lineage.NONE);
-    }
-
-    /**
-     * Returns a copy that closes {@code blog} while there is an override with filters for a name such as {@code
-     * blog@example.com}. Earlier builds used such names, and ignoring the override would make the application public.
-     */
-    public SharedConfig withFormerNamesClosed() {
-        Map<String, ApplicationOverride> all = new HashMap<>(applications);
-        applications.forEach((name, override) -> {
-            if (name.contains("@") && override.settings().hasFilters()) {
-                var incomplete =
-                        new SettingsDocument(override.settings().layer(), List.of(), List.of(), Map.of(), false);
-                all.put(
-                        name.substring(0, name.indexOf('@')),
-                        new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
-            }
-        });
-        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, lineages, store);
     }
 
     /**

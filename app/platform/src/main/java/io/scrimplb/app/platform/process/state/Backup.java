@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.process.state;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.Json;
+import io.scrimplb.membership.Role;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.CheckedInputStream;
@@ -46,9 +48,10 @@ import org.jspecify.annotations.Nullable;
  * place. For example, {@code 0/a/b} is the file {@code a/b} in the first place. The entry {@value #INDEX} lists the
  * places and their contents.
  *
+ * @param format the highest {@linkplain StateFormat format version} of the state in it
  * @param leftOut the symbolic links and special files that were skipped
  */
-public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
+public record Backup(int format, Instant made, List<Place> places, List<Path> leftOut) {
     /** Limit for all files together. A large state directory has about 10 MB. */
     static final int MAX_BYTES = 64 << 20;
 
@@ -59,7 +62,6 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     static final String KEPT = ".before-restore-";
 
     private static final String INDEX = "scrimp-backup.json";
-    private static final int FORMAT = 1;
 
     /** Maximum number of attempts to read a consistent snapshot of a changing directory. */
     private static final int ATTEMPTS = 20;
@@ -97,7 +99,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             return new Item(path.toString(), owner, group, "rw-------", modified, ByteBuffer.allocate(0));
         }
 
-        String text() {
+        public String text() {
             return content == null ? "" : new String(content.array(), StandardCharsets.UTF_8);
         }
 
@@ -135,18 +137,42 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
      * @param archive the output file, which is excluded from the backup
      */
     public static Backup take(Collection<Path> paths, Path usual, Path archive, Opener opener) throws IOException {
+        Path excluded = archive.toAbsolutePath().normalize();
         SortedSet<Path> absolute = new TreeSet<>();
         paths.forEach(path -> absolute.add(path.toAbsolutePath().normalize()));
         List<Place> places = new ArrayList<>();
         SortedSet<Path> leftOut = new TreeSet<>();
         for (Path path : absolute) {
             if (places.stream().noneMatch(outer -> path.startsWith(outer.path()))) {
-                List<Item> items = copy(
-                        checked(path).toRealPath(), archive.toAbsolutePath().normalize(), leftOut, opener);
+                Path root = checked(path).toRealPath();
+                List<Item> items = copy(root, name -> !root.resolve(name).equals(excluded), leftOut, opener);
                 places.add(new Place(path, path.equals(usual.toAbsolutePath().normalize()), items));
             }
         }
-        return new Backup(Instant.now(), List.copyOf(places), List.copyOf(leftOut));
+        return new Backup(formatOf(places), Instant.now(), List.copyOf(places), List.copyOf(leftOut));
+    }
+
+    /**
+     * Backs up part of a state directory, to be restored at the same path.
+     *
+     * @param wanted selects files and directories by their path within {@code state}
+     */
+    public static Backup ofState(Path state, int format, Predicate<String> wanted, Opener opener) throws IOException {
+        SortedSet<Path> leftOut = new TreeSet<>();
+        List<Item> items = copy(state.toRealPath(), wanted.or(String::isEmpty), leftOut, opener);
+        var place = new Place(state.toAbsolutePath().normalize(), false, items);
+        return new Backup(format, Instant.now(), List.of(place), List.copyOf(leftOut));
+    }
+
+    private static int formatOf(List<Place> places) {
+        return places.stream()
+                .flatMap(place -> place.items().stream())
+                .filter(item -> Stream.of(Role.values())
+                        .anyMatch(role -> Path.of(item.name()).endsWith(StateFormat.fileName(role))))
+                .flatMap(item -> StateFormat.Mark.parse(item.text()).stream())
+                .mapToInt(StateFormat.Mark::number)
+                .max()
+                .orElse(1);
     }
 
     /**
@@ -173,12 +199,13 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         return path;
     }
 
-    private static List<Item> copy(Path root, Path archive, Set<Path> leftOut, Opener opener) throws IOException {
+    private static List<Item> copy(Path root, Predicate<String> wanted, Set<Path> leftOut, Opener opener)
+            throws IOException {
         List<Item> before = List.of();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             List<Item> now = new ArrayList<>();
             try {
-                collect(root, root, archive, now, leftOut, opener);
+                collect(root, root, wanted, now, leftOut, opener);
             } catch (NoSuchFileException renamed) {
                 continue;
             }
@@ -191,10 +218,11 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 root.toString(), null, "its files kept changing during the backup; try again later");
     }
 
-    private static void collect(Path root, Path path, Path archive, List<Item> into, Set<Path> leftOut, Opener opener)
+    private static void collect(
+            Path root, Path path, Predicate<String> wanted, List<Item> into, Set<Path> leftOut, Opener opener)
             throws IOException {
         String name = root.relativize(path).toString();
-        if (path.equals(archive) || isOfRunningProcess(name)) {
+        if (!wanted.test(name) || isOfRunningProcess(name)) {
             return;
         }
         // Do not follow symbolic links. This code may run as root, and the service user can create links in this
@@ -225,7 +253,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         if (about.isDirectory()) {
             try (Stream<Path> children = Files.list(path)) {
                 for (Path child : children.sorted().toList()) {
-                    collect(root, child, archive, into, leftOut, opener);
+                    collect(root, child, wanted, into, leftOut, opener);
                 }
             }
         }
@@ -233,10 +261,11 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
 
     /**
      * Returns whether to exclude a file from backups. Excluded are lock files, sockets, socket metadata, partly written
-     * files, leftovers from an earlier restore, and the {@linkplain SavedStates#NOT_BACKED_UP records of this disk}.
+     * files, leftovers from an earlier restore or upgrade, and the {@linkplain SavedStates#NOT_BACKED_UP records of this disk}.
      */
     private static boolean isOfRunningProcess(String name) {
         return name.startsWith(KEPT)
+                || name.equals(StateFormat.COPIES)
                 || name.matches("handover|admin-[^/]+/(?!token$).*|(.*/)?" + StateDirectory.LOCK_FILE)
                 || name.endsWith(StateDirectory.FRESH)
                 || name.endsWith(SavedStates.NOT_BACKED_UP);
@@ -307,7 +336,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             }
         }
         zip.putNextEntry(new ZipEntry(INDEX));
-        zip.write(Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(new Index(FORMAT, made, list)));
+        zip.write(Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(new Index(format, made, list)));
     }
 
     /**
@@ -318,16 +347,22 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     public static Backup read(Path archive) throws IOException {
         try (ZipFile zip = new ZipFile(archive.toFile())) {
             JsonNode json = Json.parse(content(zip, INDEX, List.of(), archive).array());
-            if (json.path("format").asInt() != FORMAT) {
+            int format = json.path("format").asInt();
+            if (format > StateFormat.CURRENT) {
                 throw new FileSystemException(
-                        archive.toString(), null, "was created by a newer version; install that version");
+                        archive.toString(),
+                        null,
+                        "has format " + format
+                                + ", which a newer release has written; this release reads formats up to "
+                                + StateFormat.CURRENT
+                                + ". Restore it with the newer release, or choose an older backup");
             }
             List<Place> places = new ArrayList<>();
             Index index = Json.read(json, Index.class);
             for (IndexedPlace place : index.places()) {
                 places.add(place(zip, place, archive));
             }
-            return new Backup(index.made(), List.copyOf(places), List.of());
+            return new Backup(index.format(), index.made(), List.copyOf(places), List.of());
         } catch (ZipException | EOFException | JsonProcessingException | IllegalArgumentException e) {
             throw new FileSystemException(
                     archive.toString(), null, "is damaged, or was not created by 'scrimp backup'");

@@ -16,6 +16,11 @@ public record ClusterMark(String name, String secret, String previousSecret) {
         return name + "-" + secret;
     }
 
+    /** Returns whether a line has the form of {@link #text}. */
+    public static boolean isText(String line) {
+        return line.matches("[^{].*-[0-9a-z]+");
+    }
+
     /**
      * Returns whether a state file belongs to this cluster.
      *

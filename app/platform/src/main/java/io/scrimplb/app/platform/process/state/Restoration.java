@@ -246,6 +246,9 @@ public final class Restoration {
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);
         for (Backup.Item item : step.place().items()) {
+            if (!step.isFile() && Path.of(item.name()).startsWith(StateFormat.COPIES)) {
+                continue;
+            }
             ByteBuffer content = item.content();
             Path path =
                     stage.resolve(step.isFile() ? String.valueOf(step.target().getFileName()) : item.name());
@@ -284,7 +287,7 @@ public final class Restoration {
     private static Optional<Path> swap(Step step, Path stage) throws IOException {
         List<Path> present = list(step.directory()).stream()
                 .filter(path -> !String.valueOf(path.getFileName()).startsWith(Backup.KEPT))
-                .filter(path -> !step.isFile() || path.equals(step.target()))
+                .filter(path -> step.isFile() ? path.equals(step.target()) : !path.endsWith(StateFormat.COPIES))
                 .toList();
         Optional<Path> kept = Optional.empty();
         if (!present.isEmpty()) {

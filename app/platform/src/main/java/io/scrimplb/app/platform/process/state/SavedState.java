@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,9 +36,12 @@ public final class SavedState {
     /** A write that takes this long is reported as a problem. */
     private static final Duration HUNG = Duration.ofSeconds(10);
 
+    private static final int MAX_LISTED_LINES = 5;
+
     private static final Logger log = LoggerFactory.getLogger(SavedState.class);
 
     private final StateDirectory directory;
+    private final UnreadableFiles unreadable;
     private final String name;
     private final String consequence;
     private final Worker worker;
@@ -61,113 +65,128 @@ public final class SavedState {
     private CompletableFuture<Optional<String>> lastResult = CompletableFuture.completedFuture(Optional.empty());
 
     private final Problems problems = new Problems();
-    private volatile boolean unavailable;
-
-    /** Whether the file could not be read. It may still hold acknowledged changes, so it is renamed, not overwritten. */
-    private volatile boolean unread;
-
     private volatile boolean writing;
     private volatile long writeStartNanos;
 
-    SavedState(StateDirectory directory, String name, String consequence, Worker worker, List<SavedState> parts) {
+    SavedState(
+            StateDirectory directory,
+            UnreadableFiles unreadable,
+            String name,
+            String consequence,
+            Worker worker,
+            List<SavedState> parts) {
         this.directory = directory;
+        this.unreadable = unreadable;
         this.name = name;
         this.consequence = consequence;
         this.worker = worker;
         this.parts = parts;
     }
 
-    /** Parses the text of a file. Any exception marks the file as corrupt. */
+    /** Parses a file or one of its lines. Any exception marks the text as unreadable. */
     @FunctionalInterface
     public interface Parser<T> {
         T parse(String text) throws IOException;
     }
 
     /**
-     * Reads the state saved by an earlier run. Returns empty if the file is missing or unusable; the latter is logged.
-     * This method blocks.
+     * Reads the state saved by an earlier run. Returns empty if the file is missing or {@linkplain UnreadableFiles
+     * unreadable}. This method blocks.
      */
     public <T> Optional<T> read(Parser<T> parser) {
-        String text = null;
+        Optional<String> text;
         try {
-            text = directory.read(name).orElse(null);
-            if (text == null) {
-                return Optional.empty();
+            text = readText();
+        } catch (IOException e) {
+            unreadable.report(name, IoErrorText.text(e));
+            return Optional.empty();
+        }
+        Optional<T> parsed = text.flatMap(content -> parse(parser, content));
+        if (parsed.isPresent()) {
+            remember(text.orElseThrow());
+        } else if (text.isPresent()) {
+            unreadable.report(name, "it is damaged");
+        }
+        return parsed;
+    }
+
+    /** Like {@link #read}, but parses each line by itself, so that an unreadable line does not affect the others. */
+    public <T> List<T> readLines(Parser<T> parser) {
+        return readLines(parser, line -> Optional.empty());
+    }
+
+    /**
+     * Like {@link #readLines(Parser)}, for records whose absence could let somebody in.
+     *
+     * @param salvage returns what must hold in place of an unreadable line, if it can tell
+     */
+    public <T> List<T> readLines(Parser<T> parser, Function<String, Optional<T>> salvage) {
+        return parseLines(read(content -> content).orElse(""), parser, salvage);
+    }
+
+    /**
+     * Like {@link #readLines(Parser, Function)}, for a file in which every line must be read or salvaged.
+     *
+     * @param remedy what the operator can do otherwise
+     * @throws StartException if the file cannot be opened, or has a line that cannot be salvaged
+     */
+    public <T> List<T> readEveryLine(Parser<T> parser, Function<String, Optional<T>> salvage, String remedy)
+            throws StartException {
+        String text;
+        try {
+            text = readText().orElse("");
+        } catch (IOException e) {
+            throw unusable("cannot be read: " + IoErrorText.text(e), remedy);
+        }
+        List<String> lines = text.lines().toList();
+        for (int index = 0; index < lines.size(); index++) {
+            String line = lines.get(index);
+            if (!line.isBlank()
+                    && parse(parser, line).or(() -> salvage.apply(line)).isEmpty()) {
+                throw unusable("is damaged in line " + (index + 1), remedy);
             }
-            remember(text);
+        }
+        return parseLines(text, parser, salvage);
+    }
+
+    /** A process may run without a usable state directory, which {@link SavedStates#open} reports. */
+    private Optional<String> readText() throws IOException {
+        if (!Files.isDirectory(directory.path())) {
+            return Optional.empty();
+        }
+        unreadable.findKept();
+        return directory.read(name);
+    }
+
+    private <T> List<T> parseLines(String text, Parser<T> parser, Function<String, Optional<T>> salvage) {
+        List<String> lines = text.lines().toList();
+        List<T> parsed = new ArrayList<>();
+        List<String> damaged = new ArrayList<>();
+        for (int index = 0; index < lines.size(); index++) {
+            String line = lines.get(index);
+            Optional<T> record = parse(parser, line);
+            if (record.isEmpty() && !line.isBlank()) {
+                damaged.add(Integer.toString(index + 1));
+                record = salvage.apply(line);
+            }
+            record.ifPresent(parsed::add);
+        }
+        if (!damaged.isEmpty()) {
+            unreadable.report(name, "it is damaged in line " + Problem.listed(damaged, MAX_LISTED_LINES));
+        }
+        return parsed;
+    }
+
+    private static <T> Optional<T> parse(Parser<T> parser, String text) {
+        try {
             return Optional.of(parser.parse(text));
         } catch (IOException | RuntimeException e) {
-            unread = text == null;
-            if (!unavailable) {
-                log.warn(
-                        "{} {}",
-                        path(),
-                        text == null ? "cannot be read: " + IoErrorText.text(e) : "is damaged and is ignored");
-            }
             return Optional.empty();
         }
     }
 
-    /**
-     * Like {@link #read}, but parses each line by itself and skips the damaged lines. A damaged file is copied to
-     * {@code NAME.damaged}, because the next change overwrites it.
-     */
-    public <T> List<T> readLines(Parser<T> parser) {
-        String text = read(content -> content).orElse("");
-        List<T> parsed = new ArrayList<>();
-        int damaged = 0;
-        for (String line : text.lines().toList()) {
-            try {
-                parsed.add(parser.parse(line));
-            } catch (IOException | RuntimeException e) {
-                damaged++;
-            }
-        }
-        if (damaged > 0) {
-            log.error("{} is damaged, so {} of its lines are ignored; {}", path(), damaged, keepDamaged(text));
-        }
-        return parsed;
-    }
-
-    /**
-     * Like {@link #readLines}, for a file of which no line may be lost. A missing file has no lines.
-     *
-     * @param remedy what the operator can do about an unusable file
-     * @throws StartException if the file cannot be read or has a damaged line
-     */
-    public <T> List<T> readIntactLines(Parser<T> parser, String remedy) throws StartException {
-        if (!Files.isDirectory(directory.path())) {
-            return List.of();
-        }
-        String text;
-        try {
-            text = directory.read(name).orElse("");
-        } catch (IOException e) {
-            throw unusable("cannot be read: " + IoErrorText.text(e), remedy);
-        }
-        List<T> parsed = new ArrayList<>();
-        for (String line : text.lines().toList()) {
-            try {
-                parsed.add(parser.parse(line));
-            } catch (IOException | RuntimeException e) {
-                throw unusable("is damaged in line " + (parsed.size() + 1), remedy);
-            }
-        }
-        return parsed;
-    }
-
     private StartException unusable(String reason, String remedy) {
         return new StartException(StartException.Kind.CONFIGURATION, path() + " " + reason + "; " + remedy);
-    }
-
-    private String keepDamaged(String text) {
-        String copy = name + ".damaged";
-        try {
-            directory.write(copy, text);
-            return "a copy is kept as " + copy;
-        } catch (IOException e) {
-            return "no copy can be kept: " + IoErrorText.text(e);
-        }
     }
 
     private synchronized void remember(String text) {
@@ -265,10 +284,7 @@ public final class SavedState {
         }
         try {
             if (text != null) {
-                if (unread && Files.exists(path())) {
-                    log.warn("the file that could not be read is kept as {}", directory.setAside(name));
-                }
-                unread = false;
+                unreadable.keep(name);
                 directory.write(name, text.get());
             }
             problems.set(List.of());
@@ -283,14 +299,6 @@ public final class SavedState {
                     arg("file", path()), arg("error", error), arg("consequence", consequence))));
             return Optional.of(why);
         }
-    }
-
-    /**
-     * Turns off warnings about failures to read this file. Call this after logging that the whole state directory is
-     * unusable.
-     */
-    void muteReadWarnings() {
-        unavailable = true;
     }
 
     List<Problem> problems() {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ public final class SavedStates implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SavedStates.class);
 
     private final StateDirectory directory;
+    private final UnreadableFiles unreadable;
     private final Function<String, Worker> workers;
     private final List<SavedState> files = new CopyOnWriteArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -56,6 +58,7 @@ public final class SavedStates implements AutoCloseable {
      */
     public SavedStates(StateDirectory state, String name, Function<String, Worker> workers) {
         this.directory = state.below(name).forThisProcessAlone();
+        this.unreadable = new UnreadableFiles(directory);
         this.workers = workers;
     }
 
@@ -76,7 +79,7 @@ public final class SavedStates implements AutoCloseable {
     public List<SavedState> files(List<String> names, String consequence) {
         Worker worker = workers.apply("save-" + names.get(0));
         List<SavedState> added = new ArrayList<>();
-        names.forEach(name -> added.add(new SavedState(directory, name, consequence, worker, added)));
+        names.forEach(name -> added.add(new SavedState(directory, unreadable, name, consequence, worker, added)));
         files.addAll(added);
         return added;
     }
@@ -96,7 +99,6 @@ public final class SavedStates implements AutoCloseable {
                             + " wait until the backends reconnect",
                     directory.path(),
                     IoErrorText.text(e));
-            files.forEach(SavedState::muteReadWarnings);
         }
     }
 
@@ -117,10 +119,9 @@ public final class SavedStates implements AutoCloseable {
         return directory.path().resolve(name);
     }
 
-    /** Returns the problems of the files whose last write failed or does not finish. */
+    /** Returns the problems of the files that cannot be read, and of those whose last write failed or does not finish. */
     public List<Problem> problems() {
-        return files.stream()
-                .flatMap(file -> file.problems().stream())
+        return Stream.concat(unreadable.problems().stream(), files.stream().flatMap(file -> file.problems().stream()))
                 .distinct()
                 .toList();
     }

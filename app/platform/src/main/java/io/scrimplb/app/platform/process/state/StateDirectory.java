@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
@@ -42,7 +43,6 @@ public final class StateDirectory {
     private static final long MAX_BYTES = 16L << 20;
 
     static final String FRESH = ".new";
-    private static final String UNREADABLE = ".unreadable";
     private static final Set<StandardOpenOption> CREATE =
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
 
@@ -151,13 +151,24 @@ public final class StateDirectory {
     /** Like {@link #write(String, String)}, for content that is too large to be held in memory. */
     public void write(String name, InputStream content) throws IOException {
         hold();
-        Path file = directory.resolve(name);
-        Path fresh = directory.resolve(name + FRESH);
+        replace(directory.resolve(name), content, Optional.empty());
+    }
+
+    /**
+     * Creates or replaces a private file, but neither locks its directory nor changes that directory's permissions.
+     *
+     * @param modified the time that the file gets, if not the present one
+     */
+    public static void replace(Path file, InputStream content, Optional<FileTime> modified) throws IOException {
+        Path fresh = file.resolveSibling(file.getFileName() + FRESH);
         // Delete any temporary file left by a crash. Reusing it would keep its permissions, which may be wrong.
         Files.deleteIfExists(fresh);
         boolean done = false;
         try (FileChannel out = FileChannel.open(fresh, CREATE, permissions(fresh, FILE))) {
             content.transferTo(Channels.newOutputStream(out));
+            if (modified.isPresent()) {
+                Files.setLastModifiedTime(fresh, modified.get());
+            }
             out.force(true);
             done = true;
         } finally {
@@ -180,20 +191,6 @@ public final class StateDirectory {
         } catch (IOException e) {
             log().debug("cannot sync the directory {}: {}", directory, IoErrorText.text(e));
         }
-    }
-
-    /**
-     * Renames an unreadable file to keep it from being overwritten.
-     *
-     * @return the new path
-     */
-    public Path setAside(String name) throws IOException {
-        hold();
-        Path aside = directory.resolve(name + UNREADABLE);
-        for (int number = 2; Files.exists(aside); number++) {
-            aside = directory.resolve(name + UNREADABLE + "-" + number);
-        }
-        return Files.move(directory.resolve(name), aside);
     }
 
     public void delete(String name) throws IOException {

@@ -52,7 +52,8 @@ public final class CredentialStore implements Feature {
 
     /** Returns the file with the revocations, the used invitations and the ended sessions. */
     public static MergedFiles mergedOnRestore() {
-        return MergedFiles.ofTable(FILE, CredentialTable.DEFINITION.codec().decoder()::decode);
+        return MergedFiles.ofTable(
+                FILE, line -> CredentialTable.Salvaged.of(line).orElseThrow());
     }
 
     @Override

@@ -1,11 +1,13 @@
 package io.scrimplb.app.platform.store.credentials;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.CredentialRef;
 import java.time.Duration;
 import java.time.Instant;
@@ -87,6 +89,21 @@ final class CredentialTable {
         }
     }
 
+    /** What can be read of a saved {@link Change} whose issued credentials are unreadable. */
+    record Salvaged(
+            @JsonProperty(required = true) List<JsonNode> issued,
+            @JsonProperty(required = true) Set<String> revoked) {
+        /** Returns empty unless all revocations in the line can be read. */
+        static Optional<Salvaged> of(String line) {
+            try {
+                return Optional.of(Json.read(line, Salvaged.class))
+                        .filter(salvaged -> salvaged.revoked().stream().allMatch(CredentialRef::isId));
+            } catch (IllegalArgumentException e) {
+                return Optional.empty();
+            }
+        }
+    }
+
     /**
      * A table entry, which either records an issued credential or revokes an ID.
      *
@@ -150,11 +167,21 @@ final class CredentialTable {
     /**
      * Reads the file of an earlier run. Blocks.
      *
-     * @throws StartException if the file is damaged or unreadable, because skipping it could undo a revocation
+     * @throws StartException if a revocation may be unreadable, because skipping it would undo it
      */
     void load() throws StartException {
-        storage.loadIntact("it lists the revoked credentials, so restore it from another load balancer or a backup,"
-                + " or delete it and revoke them again");
+        // An unreadable credential may be the only record that its invitation or ticket has been used.
+        Set<String> used = new HashSet<>();
+        storage.salvageWith(line -> {
+            Optional<Salvaged> salvaged = Salvaged.of(line);
+            salvaged.ifPresent(rest -> rest.issued()
+                    .forEach(issued -> used.add(issued.path("parent").asText())));
+            return salvaged.map(rest -> new Change(List.of(), rest.revoked()).entries());
+        });
+        storage.loadEveryLine(
+                entry -> !(entry.isIssued() && used.contains(entry.id())),
+                "it lists the revoked credentials, so repair it, or restore it from another load balancer or a backup."
+                        + " If you delete a line instead, check 'scrimp token list' and repeat its revocation");
         revokeSecondUses();
     }
 

@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.store.embedded;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
@@ -13,9 +14,7 @@ import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
-import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -25,8 +24,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The local copy of the documents. The {@link EmbeddedStore} replicates it, and commands import and export it. One
@@ -53,9 +50,6 @@ public final class EmbeddedFiles implements AutoCloseable {
                     DocumentHistory::digest)
             .withMaxEntryChars(DocumentHistory.MAX_REVISIONS * 3 * DocumentContent.MAX_CHARS);
 
-    private static final Logger log = LoggerFactory.getLogger(EmbeddedFiles.class);
-
-    private final StateDirectory directory;
     private final SavedStates files;
     private final MapStorage<DocumentHistory> storage;
 
@@ -63,14 +57,19 @@ public final class EmbeddedFiles implements AutoCloseable {
      * Reads the documents. Safe even while the load balancer is running.
      *
      * @param state the load balancer's state directory
+     * @throws IOException if any of them cannot be read
      */
     public EmbeddedFiles(StateDirectory state) throws IOException {
         this(state, Worker::named);
-        load();
+        try {
+            storage.loadEveryLine(history -> true, "repair it, or restore a backup");
+        } catch (StartException e) {
+            files.close();
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     EmbeddedFiles(StateDirectory state, Function<String, Worker> workers) {
-        directory = state.below(StateDirectory.SHARED_CONFIGURATION);
         files = new SavedStates(state, StateDirectory.SHARED_CONFIGURATION, workers);
         SavedState file = files.file("documents.jsonl", "a restart may undo changes to the shared configuration");
         storage = new MapStorage<>(DEFINITION, DocumentHistory::merge, file, Integer.MAX_VALUE);
@@ -81,55 +80,8 @@ public final class EmbeddedFiles implements AutoCloseable {
                 MAX_DELETED_CHARS);
     }
 
-    /**
-     * Reads the table, and the files of earlier builds, which had one file per document. Those files are deleted only
-     * after the next change, so that a failed upgrade leaves them intact.
-     */
-    void load() throws IOException {
+    void load() {
         storage.load();
-        List<String> oldFiles = directory.names(".json");
-        for (String name : oldFiles) {
-            storage.preload(readOldFile(name));
-        }
-        if (!oldFiles.isEmpty()) {
-            storage.onChange(changed -> {
-                var unused = storage.saved().thenAccept(failure -> {
-                    if (failure.isEmpty()) {
-                        deleteOldFiles();
-                    }
-                });
-            });
-        }
-    }
-
-    /** The first line lists the IDs of replaced revisions. Copies of conflicting revisions do not match their IDs. */
-    private List<DocumentHistory> readOldFile(String name) throws IOException {
-        List<String> lines = directory.read(name).orElse("").lines().toList();
-        List<DocumentHistory> revisions = new ArrayList<>();
-        for (int index = 1; index < lines.size(); index++) {
-            try {
-                Revision revision = RevisionCodec.decode(lines.get(index));
-                if (!lines.get(0).contains(revision.id())) {
-                    revisions.add(DocumentHistory.of(revision));
-                }
-            } catch (IllegalArgumentException e) {
-                log.warn(
-                        "line {} of {} is ignored, because it is damaged or records a conflict",
-                        index + 1,
-                        files.path(name));
-            }
-        }
-        return revisions;
-    }
-
-    private void deleteOldFiles() {
-        try {
-            for (String name : directory.names(".json")) {
-                directory.delete(name);
-            }
-        } catch (IOException e) {
-            log.warn("cannot delete the outdated files in {}: {}", directory.path(), IoErrorText.text(e));
-        }
     }
 
     MapStorage<DocumentHistory> storage() {

@@ -16,9 +16,7 @@ import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.StoreStatus;
-import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.TimeLimit;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,8 +30,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the shared configuration in a {@link ReplicatedTable}, without an external database. An edit is checked by the
@@ -55,7 +51,6 @@ public final class EmbeddedStore implements ConfigStore {
     private static final int MAX_PROBLEMS = 20;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
-    private static final Logger log = LoggerFactory.getLogger(EmbeddedStore.class);
 
     private final EmbeddedFiles files;
     private final ReplicatedTable<DocumentHistory> table;
@@ -91,13 +86,7 @@ public final class EmbeddedStore implements ConfigStore {
 
     @Override
     public void open(FeatureContext context) {
-        try {
-            files.load();
-        } catch (IOException e) {
-            log.error(
-                    "the shared configuration in the state directory cannot be read, so this load balancer runs without it: {}",
-                    IoErrorText.text(e));
-        }
+        files.load();
         publish();
         files.storage().onChange(changed -> publish());
         context.addProblems(files::problems);

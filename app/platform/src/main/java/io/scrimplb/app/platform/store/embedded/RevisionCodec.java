@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Encodes revisions for files and messages. Each has its own line, so damage affects only one revision. Thread-safe. */
-final class RevisionCodec {
+public final class RevisionCodec {
     private static final Codec<List<Revision>> REVISIONS =
             new Codec<Revision>(RevisionCodec::encode, RevisionCodec::decode).lines();
 
@@ -33,7 +33,7 @@ final class RevisionCodec {
 
     private RevisionCodec() {}
 
-    private static String encode(Revision revision) {
+    public static String encode(Revision revision) {
         return Json.text(new Line(
                 revision.id(),
                 revision.key().toString(),
@@ -46,7 +46,7 @@ final class RevisionCodec {
     }
 
     /** @throws IllegalArgumentException if the line is damaged */
-    static Revision decode(String text) {
+    public static Revision decode(String text) {
         Line line = Json.read(text, Line.class);
         Revision revision = new Revision(
                 line.id(),

@@ -137,7 +137,7 @@ final class BackupTest {
         Backup.Item top = backup().places().get(0).items().get(0);
         var item = new Backup.Item(
                 name, top.owner(), top.group(), top.permissions(), top.modified(), ByteBuffer.allocate(1));
-        new Backup(Instant.now(), List.of(new Backup.Place(state, false, List.of(top, item))), List.of())
+        new Backup(1, Instant.now(), List.of(new Backup.Place(state, false, List.of(top, item))), List.of())
                 .write(archive);
 
         assertThatThrownBy(() -> Backup.read(archive)).hasMessageContaining("is damaged");

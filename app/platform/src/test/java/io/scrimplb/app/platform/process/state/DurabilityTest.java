@@ -59,7 +59,7 @@ final class DurabilityTest {
 
     @Test
     void aBackupIsSyncedAsADraftAndThenItsDirectory() throws IOException {
-        assertThat(stepsOf(new Backup(Instant.EPOCH, List.of(), List.of())::write))
+        assertThat(stepsOf(new Backup(1, Instant.EPOCH, List.of(), List.of())::write))
                 .containsExactly("write draft", "sync draft", "sync directory");
     }
 

@@ -401,7 +401,7 @@ class AccessControlTest {
 
     /** Asks for a new credential, as a backend does after a rotation. */
     private CompletableFuture<String> renew(Machine machine) {
-        String request = "{\"role\":\"BACKEND\",\"key\":\"" + machine.key().publicKey() + "\"}";
+        String request = "{\"role\":\"backend\",\"key\":\"" + machine.key().publicKey() + "\"}";
         var answer = connections.enrollments.apply(
                 new Applicant(machine.key().publicKey(), Optional.empty()), request.getBytes(StandardCharsets.UTF_8));
         worker.runDue();

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -132,6 +133,25 @@ final class CredentialTableTest {
         assertThatThrownBy(table(state)::load)
                 .isInstanceOf(StartException.class)
                 .hasMessageContainingAll(file + " is damaged in line 2", "restore it");
+    }
+
+    @Test
+    void anInvitationIsForgottenIfTheRecordOfItsUseIsUnreadable(@TempDir Path state) throws Exception {
+        String parent = session("1", NOW).parent();
+        var invitation = new IssuedCredential(
+                parent, Kind.INVITATION, "web", "backend", Claims.UNLIMITED, "0".repeat(16), "", NOW, Optional.of(END));
+        Files.write(
+                Files.createDirectory(state.resolve("cluster")).resolve("credentials.json"),
+                List.of(
+                        Json.text(Change.of(invitation)),
+                        Json.text(new Change(List.of(session("1", NOW)), Set.of("2".repeat(32))))
+                                .replace("SESSION", "PASSKEY")));
+        CredentialTable table = table(state);
+
+        table.load();
+
+        assertThat(table.find(parent)).isEmpty();
+        assertThat(table.revoked()).containsExactly("2".repeat(32));
     }
 
     @Test

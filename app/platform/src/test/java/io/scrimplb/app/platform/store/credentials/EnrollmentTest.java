@@ -15,6 +15,7 @@ import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
@@ -97,7 +98,7 @@ class EnrollmentTest {
         String ask(MachineKey proved, MachineKey machine, Role role) {
             String request = JsonNodeFactory.instance
                     .objectNode()
-                    .put("role", role.name())
+                    .put("role", KebabCase.of(role))
                     .put("host", "web\u001b1")
                     .put("key", machine.publicKey())
                     .put("proof", machine.proofFor(proved.id()))
@@ -392,7 +393,7 @@ class EnrollmentTest {
         assertThat(lb1.enroll(lb1.issue(Kind.JOIN_TOKEN, "backend"), victim)).contains("is already in use");
         assertThat(lb1.enroll(MachineKey.generate(), victim)).contains("has no record of");
         assertThat(lb1.ask(victim, "[")).contains("cannot read the request");
-        assertThat(lb1.ask(victim, "{\"role\":\"BACKEND\",\"key\":\"AAAA\"}")).contains("cannot read the request");
+        assertThat(lb1.ask(victim, "{\"role\":\"backend\",\"key\":\"AAAA\"}")).contains("cannot read the request");
     }
 
     @Test
@@ -404,7 +405,7 @@ class EnrollmentTest {
         for (String proof : List.of("", invitation.proofFor(invitation.id()), machine.proofFor(machine.id()))) {
             ObjectNode request = JsonNodeFactory.instance
                     .objectNode()
-                    .put("role", "LOAD_BALANCER")
+                    .put("role", "load-balancer")
                     .put("key", machine.publicKey());
             assertThat(lb1.ask(invitation, request.put("proof", proof).toString()))
                     .contains("does not prove");

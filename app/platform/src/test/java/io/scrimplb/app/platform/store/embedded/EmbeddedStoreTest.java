@@ -18,12 +18,10 @@ import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -154,9 +152,8 @@ final class EmbeddedStoreTest {
         EmbeddedStore again = start("lb-a");
 
         assertThat(again.current().content(BLOG)).contains("{\"weight\":1}");
-        assertThat(directory.resolve("lb-a/shared-configuration/documents.jsonl.damaged"))
-                .content()
-                .contains("\\\"weight\\\":7");
+        assertThat(again.status().problems()).hasSize(1);
+        assertThat(file()).content().contains("\\\"weight\\\":7");
     }
 
     @Test
@@ -192,27 +189,6 @@ final class EmbeddedStoreTest {
         assertThat(refused.await(3, TimeUnit.SECONDS)).isTrue();
         assertThatThrownBy(() -> store.save(Edits.put(BLOG, "{}", "anna", "")))
                 .hasMessage("the load balancer is stopping; try another load balancer");
-    }
-
-    @Test
-    void theDocumentsOfAnEarlierBuildAreKept() throws Exception {
-        Path old = Files.createDirectories(file().getParent()).resolve("applications.blog.json");
-        Revision saved = Revision.of(BLOG, List.of(), Optional.of("{}"), "anna", Instant.EPOCH, "");
-        Files.writeString(old, """
-                {"replaced":[]}
-                {"id":"%s","document":"applications/blog","number":1,"parents":[],"content":"{}","author":"anna",\
-                "time":"1970-01-01T00:00:00Z","comment":"","kind":"EDIT","keys":[""]}
-                """.formatted(saved.id()));
-
-        try (EmbeddedStore store = start("lb-a")) {
-            join("lb-a");
-            assertThat(store.history(BLOG)).containsExactly(saved);
-            assertThat(old).exists();
-            store.save(Edits.put(DocumentKey.parse("applications/shop"), "{}", "anna", ""));
-        }
-
-        assertThat(old).doesNotExist();
-        assertThat(start("lb-a").history(BLOG)).containsExactly(saved);
     }
 
     @Test

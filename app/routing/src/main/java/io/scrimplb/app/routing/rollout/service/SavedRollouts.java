@@ -4,6 +4,7 @@ import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,9 +28,19 @@ public final class SavedRollouts {
     }
 
     List<RolloutMessage> read() {
-        String[] parts = file.read(all -> all).orElse("").split("\n", 2);
-        written = parts.length == 2 && cluster.isSameCluster(parts[0]) ? RolloutCodec.read(parts[1]) : List.of();
+        List<String> lines = file.readLines(SavedRollouts::checked);
+        written = !lines.isEmpty() && cluster.isSameCluster(lines.get(0))
+                ? RolloutCodec.read(String.join("\n", lines.subList(1, lines.size())))
+                : List.of();
         return written;
+    }
+
+    /** The first line names the cluster, and each of the others is a message. */
+    private static String checked(String line) throws IOException {
+        if (!ClusterMark.isText(line) && RolloutCodec.read(line).isEmpty()) {
+            throw new IOException("neither a cluster nor a roll-out");
+        }
+        return line;
     }
 
     /**

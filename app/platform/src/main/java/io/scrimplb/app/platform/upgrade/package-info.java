@@ -1,0 +1,11 @@
+/**
+ * Brings a state directory from an earlier {@linkplain io.scrimplb.app.platform.process.state.StateFormat format} to the
+ * current one, so that all other code reads only one format.
+ *
+ * <p>{@link io.scrimplb.app.platform.upgrade.StateUpgrade} saves a copy and runs the migrations. A migration works on
+ * the text of the files, and not on the records of their readers, because those change with later formats.
+ */
+@NullMarked
+package io.scrimplb.app.platform.upgrade;
+
+import org.jspecify.annotations.NullMarked;
