@@ -286,20 +286,20 @@ ALTER TABLE scrimp.write_lock OWNER TO scrimp_owner;
 -- Data for Name: changes; Type: TABLE DATA; Schema: scrimp; Owner: scrimp_owner
 --
 
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (1, 'applications', 'by-sql', '7328813104516eae29966d7f1d340dbf', 1, '{}', '{"max-in-flight":50}', 'alice', '2027-01-05 16:52:17.783+00', 'written with SQL', 'alice');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (2, 'static-backends', 'notice', '6e72599a6023e2665659a30bc198760f', 1, '{}', '{"address":"127.0.0.1:19081","domains":["notice.example.com"],"filters":[{"respond":{"body":"this is notice"}}]}', 'admin', '2027-01-05 16:52:20.279+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (3, 'static-backends', 'staff', 'ff961758eb808d672de9999e937dd9a6', 1, '{}', '{"address":"127.0.0.1:19081","domains":["staff.example.com"],"filters":[{"respond":{"body":"this is staff"}}]}', 'admin', '2027-01-05 16:52:20.969+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (4, 'static-backends', 'works', 'b06f6d216403f7697343a3d5e5455d0d', 1, '{}', '{"address":"127.0.0.1:19081","domains":["works.example.com"],"filters":[{"respond":{"body":"this is works"}}]}', 'admin', '2027-01-05 16:52:21.321+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (5, 'static-backends', 'gone', '37047f267a5e31143a599aec327e2239', 1, '{}', '{"address":"127.0.0.1:19081","domains":"notice.example.com","filters":[{"respond":{"body":"this is gone"}}],"paths":"/gone"}', 'admin', '2027-01-05 16:52:21.658+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (6, 'static-backends', 'gone', 'b7ba17ead1c08936c2b9390a72e099bd', 2, '{37047f267a5e31143a599aec327e2239}', NULL, 'admin', '2027-01-05 16:52:21.936+00', 'no longer needed', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (7, 'applications', 'notice', '0cbec5e66d6c1ca2431ef232cbbaeb80', 1, '{}', '{"max-in-flight":200}', 'admin', '2027-01-05 16:52:22.051+00', 'launch day', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (8, 'applications', 'notice', '52e83842546585658338d3a0f3c7c447', 2, '{0cbec5e66d6c1ca2431ef232cbbaeb80}', '{"max-in-flight":300,"sticky":true}', 'admin', '2027-01-05 16:52:22.205+00', 'Grüße', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (9, 'applications', 'notice', 'ed99a77dad186d8dcb5b1f20fc99958f', 3, '{52e83842546585658338d3a0f3c7c447}', '{"max-in-flight":200}', 'admin', '2027-01-05 16:52:22.368+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (10, 'applications', 'staff', '8fa9a704ffe9a11350d0f775aa2594ef', 1, '{}', '{"password":"anna:$2b$10$Lt/ViY3F6f8oZ2iITA1SC.XI8i3XKStmNSR3YPvHn.18zwS7Krr1K"}', 'admin', '2027-01-05 16:52:22.643+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (11, 'applications', 'works', 'ac293f9a753da60e37445e0e3375ae94', 1, '{}', '{"maintenance":{"message":"We are back at 18:00."}}', 'admin', '2027-01-05 16:52:23.269+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (12, 'defaults', 'applications', '7301b060f923e6c7a675180980ff0492', 1, '{}', '{"queue-timeout":"10s"}', 'admin', '2027-01-05 16:52:23.424+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (13, 'members', 'spare', '441c86178bcdaecec6ef3decf786d837', 1, '{}', '{"state":"draining"}', 'admin', '2027-01-05 16:52:23.574+00', '', 'scrimp');
-INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (14, 'static-backends', 'alias', 'd5bb153e5469154616f690e84a7bdd99', 1, '{}', '{"addresses":["127.0.0.1:19081"],"domains":["alias.example.com"],"filters":[{"respond":{"body":"this is alias"}}]}', 'admin', '2027-01-05 16:52:25.201+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (1, 'applications', 'by-sql', '624a6c558eec66aab7e24d615d9fdcff', 1, '{}', '{"max-in-flight":50}', 'alice', '2027-01-05 17:16:04.269+00', 'written with SQL', 'alice');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (2, 'static-backends', 'notice', '4b837b092f4ea10e419c94bccfd477a4', 1, '{}', '{"address":"127.0.0.1:19081","domains":["notice.example.com"],"filters":[{"respond":{"body":"this is notice"}}]}', 'admin', '2027-01-05 17:16:05.349+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (3, 'static-backends', 'staff', '551ab475ff2c551c71b5e0066ba7a001', 1, '{}', '{"address":"127.0.0.1:19081","domains":["staff.example.com"],"filters":[{"respond":{"body":"this is staff"}}]}', 'admin', '2027-01-05 17:16:05.604+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (4, 'static-backends', 'works', '38c38f5f6c30201694bc295d5ab9b430', 1, '{}', '{"address":"127.0.0.1:19081","domains":["works.example.com"],"filters":[{"respond":{"body":"this is works"}}]}', 'admin', '2027-01-05 17:16:05.712+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (5, 'static-backends', 'gone', 'aabaaf66473b010384bdb7027a68cb6b', 1, '{}', '{"address":"127.0.0.1:19081","domains":"notice.example.com","filters":[{"respond":{"body":"this is gone"}}],"paths":"/gone"}', 'admin', '2027-01-05 17:16:05.813+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (6, 'static-backends', 'gone', '32884ceced106457e97142a9ed31255f', 2, '{aabaaf66473b010384bdb7027a68cb6b}', NULL, 'admin', '2027-01-05 17:16:05.916+00', 'no longer needed', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (7, 'applications', 'notice', 'c14c3f44dd4467ecda3018d7cd6ac87c', 1, '{}', '{"max-in-flight":200}', 'admin', '2027-01-05 17:16:06.036+00', 'launch day', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (8, 'applications', 'notice', '1422fd675275806fa283a4c67e4fc6dd', 2, '{c14c3f44dd4467ecda3018d7cd6ac87c}', '{"max-in-flight":300,"sticky":true}', 'admin', '2027-01-05 17:16:06.156+00', 'Grüße', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (9, 'applications', 'notice', '26e967fb839b88da522899d8ba3d2f79', 3, '{1422fd675275806fa283a4c67e4fc6dd}', '{"max-in-flight":200}', 'admin', '2027-01-05 17:16:06.289+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (10, 'applications', 'staff', '5ca9d760709731bc0135463a029a7e73', 1, '{}', '{"password":"anna:$2b$10$BNIikbKCrbuq.mpQrbZv5.ZNnfi/wKgyyqxQxWTz1mRDBKhq2VxbK"}', 'admin', '2027-01-05 17:16:06.43+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (11, 'applications', 'works', '776fd1a2af33acdea48a8219e4051e70', 1, '{}', '{"maintenance":{"message":"We are back at 18:00."}}', 'admin', '2027-01-05 17:16:06.703+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (12, 'defaults', 'applications', 'a07771dacc82276829015d623fc84281', 1, '{}', '{"queue-timeout":"10s"}', 'admin', '2027-01-05 17:16:06.807+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (13, 'members', 'spare', 'c716f114be578b07b81c7f6a82175e55', 1, '{}', '{"state":"draining"}', 'admin', '2027-01-05 17:16:06.917+00', '', 'scrimp');
+INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at, comment, database_user) VALUES (14, 'static-backends', 'alias', '7811076224085e4eb1392eacf7b5267e', 1, '{}', '{"addresses":["127.0.0.1:19081"],"domains":["alias.example.com"],"filters":[{"respond":{"body":"this is alias"}}]}', 'admin', '2027-01-05 17:16:07.639+00', '', 'scrimp');
 
 
 --
@@ -311,7 +311,7 @@ INSERT INTO scrimp.documents (kind, name, content) VALUES ('static-backends', 'n
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('static-backends', 'staff', '{"address": "127.0.0.1:19081", "domains": ["staff.example.com"], "filters": [{"respond": {"body": "this is staff"}}]}');
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('static-backends', 'works', '{"address": "127.0.0.1:19081", "domains": ["works.example.com"], "filters": [{"respond": {"body": "this is works"}}]}');
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('applications', 'notice', '{"max-in-flight": 200}');
-INSERT INTO scrimp.documents (kind, name, content) VALUES ('applications', 'staff', '{"password": "anna:$2b$10$Lt/ViY3F6f8oZ2iITA1SC.XI8i3XKStmNSR3YPvHn.18zwS7Krr1K"}');
+INSERT INTO scrimp.documents (kind, name, content) VALUES ('applications', 'staff', '{"password": "anna:$2b$10$BNIikbKCrbuq.mpQrbZv5.ZNnfi/wKgyyqxQxWTz1mRDBKhq2VxbK"}');
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('applications', 'works', '{"maintenance": {"message": "We are back at 18:00."}}');
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('defaults', 'applications', '{"queue-timeout": "10s"}');
 INSERT INTO scrimp.documents (kind, name, content) VALUES ('members', 'spare', '{"state": "draining"}');
@@ -322,16 +322,16 @@ INSERT INTO scrimp.documents (kind, name, content) VALUES ('static-backends', 'a
 -- Data for Name: migrations; Type: TABLE DATA; Schema: scrimp; Owner: scrimp_owner
 --
 
-INSERT INTO scrimp.migrations (version, applied_at) VALUES (1, '2027-01-05 16:52:05.415599+00');
-INSERT INTO scrimp.migrations (version, applied_at) VALUES (2, '2027-01-05 16:52:05.415599+00');
-INSERT INTO scrimp.migrations (version, applied_at) VALUES (3, '2027-01-05 16:52:05.415599+00');
+INSERT INTO scrimp.migrations (version, applied_at) VALUES (1, '2027-01-05 17:15:59.646373+00');
+INSERT INTO scrimp.migrations (version, applied_at) VALUES (2, '2027-01-05 17:15:59.646373+00');
+INSERT INTO scrimp.migrations (version, applied_at) VALUES (3, '2027-01-05 17:15:59.646373+00');
 
 
 --
 -- Data for Name: orchestrator; Type: TABLE DATA; Schema: scrimp; Owner: scrimp_owner
 --
 
-INSERT INTO scrimp.orchestrator (cluster, term, holder, expires, serial, ledger) VALUES ('scrimp', 1, 'e4107689-33bc-bd4a-2b7f-0af368f4a645', '2027-01-05 16:52:28.198936+00', 3, '{"term": 1, "serial": 3, "failures": {}, "machines": [{"name": "scrimp-lb-1b585c955ac7", "group": "load balancers", "state": "ordered"}], "balancers": ["lb1@127.0.0.1:19999"]}');
+INSERT INTO scrimp.orchestrator (cluster, term, holder, expires, serial, ledger) VALUES ('scrimp', 1, 'ee7ff907-1fad-c5b6-914b-8ec71e3d8555', '2027-01-05 17:16:09.908469+00', 3, '{"term": 1, "serial": 3, "failures": {}, "machines": [{"name": "scrimp-lb-7b7f033b1931", "group": "load balancers", "state": "ordered"}], "balancers": ["lb1@127.0.0.1:19999"]}');
 
 
 --

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -107,6 +108,16 @@ public final class Rig implements AfterEachCallback {
                     .environment("FAKETIME", "%+d".formatted(offset.toSeconds()))
                     .environment("FAKETIME_DONT_FAKE_MONOTONIC", "1")
                     .environment("FAKETIME_FORCE_MONOTONIC_FIX", "0");
+        }
+
+        /** Its wall clock starts at this time, in the time zone UTC. Files keep their real times. */
+        public Launch clockAt(Instant start) {
+            return clockAhead(Duration.ZERO)
+                    .environment(
+                            "FAKETIME", "@" + start.toString().replace('T', ' ').replace("Z", ""))
+                    .environment("NO_FAKE_STAT", "1")
+                    .environment("FAKE_UTIME", "0")
+                    .environment("TZ", "UTC");
         }
 
         /** Where it is started; a file of the usual name there would be read. */

@@ -1,3 +1,3 @@
 files: /proc/self/cwd/www/wiki
 domains: wiki.example.com
-password: "anna:$2b$10$uQQa0F1dtV..9y0yBjrk1uFBchtEMgU33JscqpUZ7yERXCCGqG2Ou"
+password: "anna:$2b$10$yzXstU904/AHKJQ3csOiuO0SUvx7Vzubyqf.vJgg4QQhElZt/E6Pe"
