@@ -2,6 +2,7 @@ package io.scrimplb.app.routing;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -11,6 +12,7 @@ import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
@@ -69,33 +71,42 @@ public final class GuardTable implements Feature {
         this.storage = new MapStorage<>(
                 DEFINITION, BinaryOperator.maxBy(Guard.OLDEST_FIRST), file, 2 * Guard.MAX_ROUTES + Guard.MAX_ENDED);
         storage.keepNewest(Guard::hasEnded, Guard::stampMillis, guard -> 1, Guard.MAX_ENDED);
-        storage.salvageWith(GuardTable::salvage);
+        storage.salvageWith(line -> salvage(line).map(List::of));
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
     }
 
-    private static Optional<List<Guard>> salvage(String line) {
+    /** Returns a guard that keeps the route of an unreadable one closed, if that route can be read. */
+    private static Optional<Guard> salvage(String line) {
         try {
             JsonNode saved = Json.parse(line);
-            return Optional.of(List.of(Guard.ofUnreadable(
+            if (saved.path("route") instanceof ObjectNode route
+                    && route.path("path").asText().startsWith("/")) {
+                // Only this kind of route has a path.
+                route.put("kind", "http");
+            }
+            return Optional.of(Guard.ofUnreadable(
                     Json.read(saved.path("route"), Route.class),
                     saved.path("application").asText(),
-                    saved.findValuesAsText("hash"))));
+                    saved.findValuesAsText("hash")));
         } catch (JsonProcessingException | IllegalArgumentException noRoute) {
             return Optional.empty();
         }
     }
 
-    /**
-     * A restore keeps the guards that are on the disk, because the backup may lack later protection. That includes guards
-     * of another format, which still close their routes.
-     */
+    /** A restore keeps the guards that are on the disk, because the backup may lack later protection. */
     public static MergedFiles mergedOnRestore() {
-        return MergedFiles.ofTable(FILE, line -> salvage(line).orElseThrow());
+        return MergedFiles.ofTable(
+                FILE,
+                DEFINITION.codec().decoder()::decode,
+                line -> salvage(line).map(Json::text));
     }
 
     @Override
-    public void open(FeatureContext context) {
-        storage.load();
+    public void open(FeatureContext context) throws StartException {
+        storage.loadEveryLine(
+                guard -> true,
+                "it lists the protected routes, so repair it, or restore a backup. If you delete a line instead, its"
+                        + " route is protected only by its present settings");
         registry.mergeGuards(storage.values());
         registry.onGuardsChanged(changes -> worker.execute(() -> {
             storage.merge(changes);

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing;
 
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
@@ -61,7 +63,7 @@ final class RegistryTablesHistoryTest {
                             process.roster,
                             process.files,
                             process.worker());
-                    service.open(context);
+                    assertThatNoException().isThrownBy(() -> service.open(context));
                     return new TableSimulation.Replica(
                             number -> service.put(List.of(guard("app" + number, number), guard("contested", number))),
                             number -> registry.spec().routes().stream()

@@ -1,6 +1,7 @@
 package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A saved record that the load balancer cannot read is reported, is kept, and lets nobody in. */
 @Tag(Part.SLOW)
@@ -38,11 +41,16 @@ class UnreadableStateTest {
     /** Restarts with a changed state file, and returns its changed text. */
     private String restartWithEdit(String name, String pattern, String replacement) throws Exception {
         balancer.stop();
+        String changed = edit(name, pattern, replacement);
+        balancer.start();
+        return changed;
+    }
+
+    private String edit(String name, String pattern, String replacement) throws IOException {
         String text = Files.readString(state(name));
         String changed = text.replaceAll(pattern, replacement);
         assertThat(changed).isNotEqualTo(text);
         Files.writeString(state(name), changed);
-        balancer.start();
         return changed;
     }
 
@@ -76,20 +84,58 @@ class UnreadableStateTest {
         awaitStatus("/admin", 403);
     }
 
-    @Test
-    void theRouteOfAnUnreadableGuardStaysClosedUntilItIsReopened() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"definition", "http"})
+    void theRouteOfAnUnreadableGuardStaysClosedUntilItIsReopened(String constant) throws Exception {
         serveSiteWithProtectedAdmin();
         Files.delete(directory.resolve("apps.d/admin.yaml"));
         balancer.command("reload");
         awaitStatus("/admin", 503);
 
-        restartWithEdit("cluster/guards.jsonl", "\"definition\"", "\"unheard-of\"");
+        restartWithEdit("cluster/guards.jsonl", '"' + constant + '"', "\"unheard-of\"");
 
         awaitStatus("/", 200);
         assertThat(balancer.status("/admin", "")).isEqualTo(503);
         awaitProblemAbout("cluster/guards.jsonl");
         balancer.command("reopen", "a.test", "--yes");
         awaitStatus("/admin", 200);
+    }
+
+    @Test
+    void aGuardWhoseRouteIsUnknownStopsTheStartUntilABackupIsRestored() throws Exception {
+        serveSiteWithProtectedAdmin();
+        String archive = directory.resolve("backup.zip").toString();
+        await().until(() -> Files.exists(state("cluster/guards.jsonl")));
+        balancer.command("backup", archive);
+
+        assertThatThrownBy(() -> restartWithEdit("cluster/guards.jsonl", "(?m).{20}$", ""))
+                .hasMessageContainingAll("guards.jsonl is damaged in line 1", "restore");
+
+        balancer.command("restore", archive);
+        balancer.start();
+        awaitStatus("/admin", 403);
+    }
+
+    @Test
+    void aRestoreEndsTheProblemsButNeitherOpensARouteNorUndoesARevocation() throws Exception {
+        String token = balancer.command("token", "create", "--role", "viewer", "--name", "alice");
+        String archive = directory.resolve("backup.zip").toString();
+        balancer.command("backup", archive);
+        balancer.command("revoke", "alice");
+        serveSiteWithProtectedAdmin();
+        balancer.stop();
+        edit("cluster/guards.jsonl", "\"definition\"", "\"unheard-of\"");
+        edit("cluster/credentials.json", "API_TOKEN", "PASSKEY");
+
+        balancer.command("restore", archive);
+        Files.writeString(
+                directory.resolve("apps.d/site.yaml"), "{domains: a.test, port: " + balancer.originPort() + "}");
+        balancer.start();
+
+        awaitStatus("/", 200);
+        assertThat(balancer.status("/admin", "")).isEqualTo(503);
+        assertThat(balancer.send(token, "GET", "status", "").status()).isEqualTo(401);
+        assertThat(problems()).isEmpty();
     }
 
     @Test

@@ -40,7 +40,7 @@ public final class StateUpgrade {
         ApplicationFilesToFormat2.convert(files);
     });
 
-    /** The names at the top of a state directory that hold each role's state. The operator may keep other files there. */
+    /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =
             "format|acme|admin-lb.*|cluster|credentials|database-copy|orchestrator\\.json|shared-configuration";
 
@@ -106,7 +106,7 @@ public final class StateUpgrade {
                 markAsNew();
                 return;
             }
-            copy = Backup.ofState(state, mark.from(), this::belongsInCopy, ContainedFile::openFile);
+            copy = Backup.ofState(state, mark.from(), ownNames(), this::belongsInCopy, ContainedFile::openFile);
         } catch (IOException e) {
             throw failure(e);
         }
@@ -147,11 +147,15 @@ public final class StateUpgrade {
                 .forThisProcessAlone();
     }
 
-    private boolean isOwn(String name) {
-        return name.split("/", 2)[0].matches(role == Role.BACKEND ? OF_BACKEND : OF_BALANCER);
+    private String ownNames() {
+        return role == Role.BACKEND ? OF_BACKEND : OF_BALANCER;
     }
 
-    /** A restore replaces the whole directory, so the copy has the other role's files too, unless another user owns them. */
+    private boolean isOwn(String name) {
+        return name.split("/", 2)[0].matches(ownNames());
+    }
+
+    /** Format 1 restores the whole directory, so the copy has the other role's files too, unless another user owns them. */
     private boolean belongsInCopy(String name) {
         String top = name.split("/", 2)[0];
         return isOwn(name) || (top.matches(OF_BALANCER + "|" + OF_BACKEND) && Files.isReadable(state.resolve(name)));

@@ -112,7 +112,6 @@ class StateUpgradeTest {
     @Test
     void anUpgradeThatIsKilledAtAnyStepCompletesAtTheNextStartAndKeepsTheFirstCopy() throws Exception {
         Map<String, String> before = contents();
-        before.remove("access.log");
         laterRelease().run();
         Map<String, String> upgraded = contents();
         startOver();
@@ -202,6 +201,18 @@ class StateUpgradeTest {
         thisRelease().run();
         assertThat(state.resolve("cluster/file-defaults.jsonl")).exists();
         assertThat(state.resolve("before-upgrade/format-1.zip")).exists();
+    }
+
+    @Test
+    void goingBackLeavesTheFilesOfTheOperatorAndOfTheOtherRoleAlone() throws Exception {
+        thisRelease().run();
+        Path ofBackend = Files.writeString(state.resolve("backend/apps.d/own.yaml"), "port: 4");
+
+        restore(1);
+
+        assertThat(state.resolve("format")).doesNotExist();
+        assertThat(state.resolve("access.log")).hasContent("a file of the operator");
+        assertThat(ofBackend).hasContent("port: 4");
     }
 
     @Test

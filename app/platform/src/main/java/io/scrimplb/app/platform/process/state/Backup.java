@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -72,9 +73,16 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
      * @param path the absolute path
      * @param usual whether this is the default state directory. If so, it is restored to the target machine's default
      *     state directory instead of {@code path}
+     * @param only a regular expression for the names at its top that a restore replaces, unless it replaces all
      * @param items the files and directories, with each directory listed before its contents
      */
-    public record Place(Path path, boolean usual, List<Item> items) {
+    public record Place(Path path, boolean usual, Optional<String> only, List<Item> items) {
+        /** Returns whether a restore replaces the file or directory with this relative path. */
+        public boolean covers(String name) {
+            String top = name.split("/", 2)[0];
+            return !top.equals(StateFormat.COPIES) && only.map(top::matches).orElse(true);
+        }
+
         public long files() {
             return items.stream().filter(item -> item.content() != null).count();
         }
@@ -111,7 +119,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
 
     private record Index(int format, Instant made, List<IndexedPlace> places) {}
 
-    private record IndexedPlace(String path, boolean usual, List<IndexedItem> items) {}
+    private record IndexedPlace(String path, boolean usual, Optional<String> only, List<IndexedItem> items) {}
 
     /** @param entry the name of the content in the archive, or null for a directory */
     private record IndexedItem(
@@ -146,7 +154,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
             if (places.stream().noneMatch(outer -> path.startsWith(outer.path()))) {
                 Path root = checked(path).toRealPath();
                 List<Item> items = copy(root, name -> !root.resolve(name).equals(excluded), leftOut, opener);
-                places.add(new Place(path, path.equals(usual.toAbsolutePath().normalize()), items));
+                places.add(new Place(path, path.equals(usual.toAbsolutePath().normalize()), Optional.empty(), items));
             }
         }
         return new Backup(formatOf(places), Instant.now(), List.copyOf(places), List.copyOf(leftOut));
@@ -155,12 +163,14 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
     /**
      * Backs up part of a state directory, to be restored at the same path.
      *
+     * @param only see {@link Place#only}
      * @param wanted selects files and directories by their path within {@code state}
      */
-    public static Backup ofState(Path state, int format, Predicate<String> wanted, Opener opener) throws IOException {
+    public static Backup ofState(Path state, int format, String only, Predicate<String> wanted, Opener opener)
+            throws IOException {
         SortedSet<Path> leftOut = new TreeSet<>();
         List<Item> items = copy(state.toRealPath(), wanted.or(String::isEmpty), leftOut, opener);
-        var place = new Place(state.toAbsolutePath().normalize(), false, items);
+        var place = new Place(state.toAbsolutePath().normalize(), false, Optional.of(only), items);
         return new Backup(format, Instant.now(), List.of(place), List.copyOf(leftOut));
     }
 
@@ -317,7 +327,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
         for (Place place : places) {
             String prefix = list.size() + "/";
             List<IndexedItem> items = new ArrayList<>();
-            list.add(new IndexedPlace(place.path().toString(), place.usual(), items));
+            list.add(new IndexedPlace(place.path().toString(), place.usual(), place.only(), items));
             for (Item item : place.items()) {
                 String entry = null;
                 ByteBuffer content = item.content();
@@ -406,7 +416,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
         if (items.isEmpty() || !path.isAbsolute() || path.getParent() == null) {
             throw new ZipException("no place");
         }
-        return new Place(path, place.usual(), List.copyOf(items));
+        return new Place(path, place.usual(), place.only(), List.copyOf(items));
     }
 
     private static ByteBuffer content(ZipFile zip, String name, List<Item> earlier, Path archive) throws IOException {

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -75,12 +76,20 @@ public final class Restoration {
             String merge(String inBackup, String onDisk);
         }
 
-        /** For a table with one entry per line, whose reader merges repeated keys. Damaged lines are dropped. */
+        /** For a table with one entry per line, whose reader merges repeated keys. Damaged lines are left behind. */
         public static MergedFiles ofTable(String name, SavedState.Parser<?> parser) {
+            return ofTable(name, parser, line -> Optional.empty());
+        }
+
+        /** @param salvage returns the line that takes the place of a damaged one, if it can tell */
+        public static MergedFiles ofTable(
+                String name, SavedState.Parser<?> parser, Function<String, Optional<String>> salvage) {
+            Function<String, Stream<String>> kept =
+                    line -> isIntact(line, parser) ? Stream.of(line) : salvage.apply(line).stream();
             return new MergedFiles(
                     Pattern.quote(SavedStates.DIRECTORY + "/" + name),
                     (restored, present) -> Stream.concat(
-                                    restored.lines(), present.lines().filter(line -> isIntact(line, parser)))
+                                    restored.lines(), present.lines().flatMap(kept))
                             .distinct()
                             .map(line -> line + '\n')
                             .collect(Collectors.joining()));
@@ -214,7 +223,8 @@ public final class Restoration {
             }
         }
         return new Step(
-                new Backup.Place(step.place().path(), step.place().usual(), List.copyOf(items.values())),
+                new Backup.Place(
+                        step.place().path(), step.place().usual(), step.place().only(), List.copyOf(items.values())),
                 step.target());
     }
 
@@ -246,7 +256,7 @@ public final class Restoration {
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);
         for (Backup.Item item : step.place().items()) {
-            if (!step.isFile() && Path.of(item.name()).startsWith(StateFormat.COPIES)) {
+            if (!step.isFile() && !step.place().covers(item.name())) {
                 continue;
             }
             ByteBuffer content = item.content();
@@ -287,7 +297,9 @@ public final class Restoration {
     private static Optional<Path> swap(Step step, Path stage) throws IOException {
         List<Path> present = list(step.directory()).stream()
                 .filter(path -> !String.valueOf(path.getFileName()).startsWith(Backup.KEPT))
-                .filter(path -> step.isFile() ? path.equals(step.target()) : !path.endsWith(StateFormat.COPIES))
+                .filter(path -> step.isFile()
+                        ? path.equals(step.target())
+                        : step.place().covers(String.valueOf(path.getFileName())))
                 .toList();
         Optional<Path> kept = Optional.empty();
         if (!present.isEmpty()) {

@@ -11,6 +11,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.store.credentials.CredentialTable.Change;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +54,9 @@ public final class CredentialStore implements Feature {
     /** Returns the file with the revocations, the used invitations and the ended sessions. */
     public static MergedFiles mergedOnRestore() {
         return MergedFiles.ofTable(
-                FILE, line -> CredentialTable.Salvaged.of(line).orElseThrow());
+                FILE,
+                CredentialTable.DEFINITION.codec().decoder()::decode,
+                line -> CredentialTable.Salvaged.of(line).map(salvaged -> Json.text(salvaged.revocations())));
     }
 
     @Override

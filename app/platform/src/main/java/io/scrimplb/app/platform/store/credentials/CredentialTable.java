@@ -93,6 +93,10 @@ final class CredentialTable {
     record Salvaged(
             @JsonProperty(required = true) List<JsonNode> issued,
             @JsonProperty(required = true) Set<String> revoked) {
+        Change revocations() {
+            return new Change(List.of(), revoked);
+        }
+
         /** Returns empty unless all revocations in the line can be read. */
         static Optional<Salvaged> of(String line) {
             try {
@@ -176,7 +180,7 @@ final class CredentialTable {
             Optional<Salvaged> salvaged = Salvaged.of(line);
             salvaged.ifPresent(rest -> rest.issued()
                     .forEach(issued -> used.add(issued.path("parent").asText())));
-            return salvaged.map(rest -> new Change(List.of(), rest.revoked()).entries());
+            return salvaged.map(rest -> rest.revocations().entries());
         });
         storage.loadEveryLine(
                 entry -> !(entry.isIssued() && used.contains(entry.id())),

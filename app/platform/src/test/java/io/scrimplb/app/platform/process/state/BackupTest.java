@@ -18,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,7 +138,11 @@ final class BackupTest {
         Backup.Item top = backup().places().get(0).items().get(0);
         var item = new Backup.Item(
                 name, top.owner(), top.group(), top.permissions(), top.modified(), ByteBuffer.allocate(1));
-        new Backup(1, Instant.now(), List.of(new Backup.Place(state, false, List.of(top, item))), List.of())
+        new Backup(
+                        1,
+                        Instant.now(),
+                        List.of(new Backup.Place(state, false, Optional.empty(), List.of(top, item))),
+                        List.of())
                 .write(archive);
 
         assertThatThrownBy(() -> Backup.read(archive)).hasMessageContaining("is damaged");
