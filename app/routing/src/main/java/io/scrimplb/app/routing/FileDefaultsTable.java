@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
@@ -73,8 +74,11 @@ public final class FileDefaultsTable implements Feature {
     }
 
     @Override
-    public void open(FeatureContext context) {
-        storage.load();
+    public void open(FeatureContext context) throws StartException {
+        storage.loadEveryLine(
+                entry -> true,
+                "it lists the filters for all applications, so repair it, or restore a backup. If you delete a line"
+                        + " instead, check that your configuration still has those filters");
         registry.setOwnDefaults(
                 storage.get(id).orElse(FileDefaults.none(id, machine)).withMachine(machine));
         registry.setAllDefaults(storage.values());

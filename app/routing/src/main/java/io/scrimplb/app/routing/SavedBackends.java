@@ -55,7 +55,10 @@ public final class SavedBackends {
 
     /** @param cluster the text of a {@link ClusterMark} */
     @Json.EmptyIfMissing
-    private record Document(String cluster, Instant written, List<Entry> backends) {}
+    private record Document(
+            String cluster,
+            Instant written,
+            @JsonProperty(required = true) List<Entry> backends) {}
 
     /**
      * A saved backend.

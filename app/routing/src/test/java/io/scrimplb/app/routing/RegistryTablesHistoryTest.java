@@ -95,7 +95,7 @@ final class RegistryTablesHistoryTest {
                             process.roster,
                             new SavedRollouts(process.files, MARK),
                             process.worker());
-                    service.open(context);
+                    assertThatNoException().isThrownBy(() -> service.open(context));
                     service.start();
                     return new TableSimulation.Replica(
                             number -> {
@@ -125,7 +125,7 @@ final class RegistryTablesHistoryTest {
                     var codec = new SavedBackends(process.files, MARK, cluster.clock).codec();
                     var service = new AwayBackends(
                             control(process, registry), process.peers, process.roster, codec, process.worker());
-                    service.open(context);
+                    assertThatNoException().isThrownBy(() -> service.open(context));
                     Supplier<Set<String>> names = () -> registry.awayInUse().stream()
                             .map(backend -> backend.member().name())
                             .collect(Collectors.toSet());

@@ -183,6 +183,7 @@ public final class LoadBalancer implements RunningRole {
     /** Starts accepting clients on the sockets of the load balancer that this one replaces. Call before that one drains. */
     public void acceptClients() {
         proxy.handover().accept();
+        core.takeover().succeed();
         core.extensions().forEach(BalancerExtension::takingOver);
     }
 
@@ -293,6 +294,7 @@ public final class LoadBalancer implements RunningRole {
      * #close} is called.
      */
     public void release() {
+        core.takeover().fail();
         features.release();
     }
 

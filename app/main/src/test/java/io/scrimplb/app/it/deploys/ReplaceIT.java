@@ -188,9 +188,16 @@ class ReplaceIT {
         own.put("name", "own").put("listen-port", port).putArray("address").add("127.0.0.1:9");
         own.putArray("domains").add("own.test");
         Scrimp useless = replacement(site.write("elsewhere.json", elsewhere));
+        useless.awaitLog("listening for commands");
+        String file = balancer.file().toString();
+        Scrimp ban = rig.scrimp("ban", "192.0.2.99", "-c", file).start();
         assertThat(useless.awaitExit()).isEqualTo(FAILED);
         useless.awaitLog("no other cluster member, while the running process has 2");
         awaitReplaceable(running, 2);
+        boolean acknowledged = ban.awaitExit() == 0;
+        assertThat(balancer.admin().get("/api/v1/bans").body().contains("192.0.2.99"))
+                .as("a change during the failed replacement holds if it was acknowledged")
+                .isEqualTo(acknowledged);
 
         Scrimp killed = replacement(balancer.file());
         // By now it has the ports.

@@ -117,6 +117,17 @@ class UnreadableStateTest {
     }
 
     @Test
+    void anUnreadableRecordOfTheFiltersForAllApplicationsStopsTheStartUntilItIsDeleted() throws Exception {
+        balancer.stop();
+        Path file = Files.writeString(state("cluster/file-defaults.jsonl"), "{\"unheard-of\": []}\n");
+
+        assertThatThrownBy(balancer::start).hasMessageContaining(file + " is damaged in line 1");
+
+        Files.writeString(file, "\n");
+        balancer.start();
+    }
+
+    @Test
     void aRestoreEndsTheProblemsButNeitherOpensARouteNorUndoesARevocation() throws Exception {
         String token = balancer.command("token", "create", "--role", "viewer", "--name", "alice");
         String archive = directory.resolve("backup.zip").toString();
@@ -196,7 +207,8 @@ class UnreadableStateTest {
         Map<String, String> unreadable = Map.of(
                 "bans", "unheard-of\n",
                 "deploys.json", "{\"blog\": {\"unheard-of\": 1}}",
-                "enforced.json", "{",
+                "enforced.json", "{\"unheard-of\": []}",
+                "backends.json", "{\"unheard-of\": []}",
                 "history-usage", "H4sIAAAAAAACA0tmAACbKgkPAgAAAA==",
                 "last-changes.json", "{}\n",
                 "leases.jsonl", "{\"type\": \"unheard-of\"}\n",

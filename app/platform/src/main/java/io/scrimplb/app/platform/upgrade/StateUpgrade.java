@@ -14,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,25 +102,30 @@ public final class StateUpgrade {
             return;
         }
         Backup copy;
+        List<Path> denied = new ArrayList<>();
         try {
             if (isEmpty()) {
                 markAsNew();
                 return;
             }
-            copy = Backup.ofState(state, mark.from(), ownNames(), this::belongsInCopy, ContainedFile::openFile);
+            copy = Backup.ofState(
+                    state, mark.from(), ownNames(), name -> belongsInCopy(name, denied), ContainedFile::openFile);
         } catch (IOException e) {
             throw failure(e);
         }
         List<List<Change>> steps = convert(copy, mark.reached());
         StateDirectory lock = lockedDirectory();
         try {
+            if (!denied.isEmpty()) {
+                throw new AccessDeniedException(denied.get(0).toString());
+            }
             lock.hold();
             apply(mark, copy, steps);
         } catch (IOException e) {
             if (steps.stream().anyMatch(changes -> !changes.isEmpty())) {
                 throw failure(e);
             }
-            // A full disk or another backend in the same directory must not stop a start that needs no conversion.
+            // A full disk, a file of root or another backend must not stop a start that needs no conversion.
             log.info("the state in {} is upgraded at a later start, because of {}", state, reason(e));
         } finally {
             lock.close();
@@ -155,10 +161,18 @@ public final class StateUpgrade {
         return name.split("/", 2)[0].matches(ownNames());
     }
 
-    /** Format 1 restores the whole directory, so the copy has the other role's files too, unless another user owns them. */
-    private boolean belongsInCopy(String name) {
-        String top = name.split("/", 2)[0];
-        return isOwn(name) || (top.matches(OF_BALANCER + "|" + OF_BACKEND) && Files.isReadable(state.resolve(name)));
+    /**
+     * Format 1 restores the whole directory, so the copy has the other role's files too, unless another user owns them.
+     *
+     * @param denied receives this role's files that this user cannot read
+     */
+    private boolean belongsInCopy(String name, List<Path> denied) {
+        Path file = state.resolve(name);
+        boolean isDenied = Files.exists(file) && !Files.isReadable(file);
+        if (isDenied && isOwn(name)) {
+            denied.add(file);
+        }
+        return !isDenied && name.split("/", 2)[0].matches(OF_BALANCER + "|" + OF_BACKEND);
     }
 
     private List<Backup.Item> ownItems(Backup copy) {

@@ -131,6 +131,7 @@ public final class BalancerCore {
     private final AccessLogSlot accessLog;
     private final LocalApplications local;
     private final boolean replacing;
+    private final Takeover takeover = new Takeover();
     private @Nullable Function<ProxySpec, List<SpecProblem>> specTarget;
     private @Nullable ConfigStore store;
 
@@ -511,13 +512,17 @@ public final class BalancerCore {
         return replacing;
     }
 
+    public Takeover takeover() {
+        return takeover;
+    }
+
     /** Returns the data sources of the admin server. They are incomplete until all features have opened. */
     public AdminSources adminSources() {
         return new AdminSources(
                 readiness::notReady,
                 metrics::scrape,
                 StatusJson.of(status::now),
-                context.resources(),
+                replacing ? takeover.holdingChanges(context.resources()) : context.resources(),
                 (change, author) -> report(ClusterEvent.of(change, author, identity.name())));
     }
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.loss;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -86,7 +87,7 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
      */
     private record Notice(String application, Instant alerted, Instant time, String text) {}
 
-    private record Saved(List<Entry> routes, List<Notice> notices) {}
+    private record Saved(@JsonProperty(required = true) List<Entry> routes, List<Notice> notices) {}
 
     private final String machine;
     private final SavedState file;

@@ -173,7 +173,9 @@ final class OrderLedger {
             @JsonUnwrapped AllHosts all,
             List<Instant> orders,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Instant> wasted,
-            @JsonProperty("names") @Json.SkipInvalid Map<String, HostRecord> hosts) {
+
+            @JsonProperty(value = "names", required = true) @Json.SkipInvalid
+            Map<String, HostRecord> hosts) {
         /**
          * Parses order history from a file or a peer, skipping invalid host names and records. Its size is not checked
          * here; {@link OrderLedger#merge} limits it.

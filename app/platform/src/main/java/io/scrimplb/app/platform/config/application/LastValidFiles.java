@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.application;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.io.Json;
@@ -15,7 +16,7 @@ final class LastValidFiles {
     /** A valid text, and the {@linkplain io.scrimplb.app.platform.config.file.FileTimes time} that its file had. */
     record Content(String text, long modifiedMillis) {}
 
-    private record Document(Map<String, Content> contents) {}
+    private record Document(@JsonProperty(required = true) Map<String, Content> contents) {}
 
     private final SavedStates files;
     private final SavedState file;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.file;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.io.Json;
@@ -39,7 +40,7 @@ public final class FileTimes {
      */
     private record State(long modifiedMillis, long timeMillis, long placedMillis) {}
 
-    private record Document(Map<String, State> files) {}
+    private record Document(@JsonProperty(required = true) Map<String, State> files) {}
 
     private final Optional<SavedStates> directory;
     private final Optional<SavedState> record;

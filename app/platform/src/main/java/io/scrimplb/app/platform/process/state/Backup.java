@@ -232,7 +232,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
             Path root, Path path, Predicate<String> wanted, List<Item> into, Set<Path> leftOut, Opener opener)
             throws IOException {
         String name = root.relativize(path).toString();
-        if (!wanted.test(name) || isOfRunningProcess(name)) {
+        if (isOfRunningProcess(name) || !wanted.test(name)) {
             return;
         }
         // Do not follow symbolic links. This code may run as root, and the service user can create links in this
