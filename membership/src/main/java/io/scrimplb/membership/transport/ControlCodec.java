@@ -27,7 +27,7 @@ final class ControlCodec {
 
     /**
      * The JGroups release whose message format we use. It stays the same when the library is upgraded, because members
-     * of the first release refuse any other value.
+     * of commit 63cac9226 refuse any other value.
      */
     private static final String MESSAGE_FORMAT = "5.5";
 

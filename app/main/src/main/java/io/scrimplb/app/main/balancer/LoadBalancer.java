@@ -135,7 +135,14 @@ public final class LoadBalancer implements RunningRole {
      */
     public LoadBalancer startAgain(HandoverState handedOver) throws StartException {
         core.files().restore();
-        return start(core.config().inEffect(), core.listen(), handedOver, true, proxy -> {});
+        LoadBalancer next = start(core.config().inEffect(), core.listen(), handedOver, true, proxy -> {});
+        next.acceptChanges();
+        return next;
+    }
+
+    /** Ends the wait of changes through the API. Call it once the replacement of another process can no longer fail. */
+    public void acceptChanges() {
+        core.takeover().succeed();
     }
 
     /** Returns the reasons why this load balancer is not ready for clients, or an empty list if it is ready. */
@@ -183,7 +190,6 @@ public final class LoadBalancer implements RunningRole {
     /** Starts accepting clients on the sockets of the load balancer that this one replaces. Call before that one drains. */
     public void acceptClients() {
         proxy.handover().accept();
-        core.takeover().succeed();
         core.extensions().forEach(BalancerExtension::takingOver);
     }
 

@@ -243,6 +243,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             next.proxy().handover().takeOver(datagrams.ports());
             next.proxy().handover().shareOnly(Set.of());
             upgrade.finish();
+            next.acceptChanges();
             return next;
         } catch (StartException | HandoverException | RuntimeException | Error e) {
             next.release();

@@ -17,6 +17,7 @@ import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.FormerKeys;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.StoreStatus;
@@ -279,7 +280,9 @@ public final class ConfigResources {
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
         Document document = document(key);
         Optional<String> wanted = request.parameter(REVISION).or(() -> beforeLastChange(key, document.current()));
-        Optional<String> content = wanted.isPresent() ? find(key, wanted.get()).content() : Optional.empty();
+        Optional<String> content = wanted.isPresent()
+                ? find(key, wanted.get()).content().map(text -> FormerKeys.renamed(key, text))
+                : Optional.empty();
 
         Optional<String> basis = changes.basis(request, key, Optional.of(document.current()));
         // Another application may have taken a route since, which somebody who merely undoes has not looked at.

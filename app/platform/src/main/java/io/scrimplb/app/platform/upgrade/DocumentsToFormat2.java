@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.FormerKeys;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.embedded.RevisionCodec;
 import io.scrimplb.io.Json;
@@ -38,9 +39,8 @@ final class DocumentsToFormat2 {
         var documents = new DocumentsToFormat2();
         files.read(TABLE).orElse("").lines().forEach(documents::read);
         for (Revision revision : List.copyOf(documents.current.values())) {
-            if (revision.key().kind().equals("static-backends")) {
-                documents.renameAddresses(revision);
-            } else if (revision.key().toString().matches("applications/[^@]+@.*")) {
+            documents.renameAddresses(revision);
+            if (revision.key().toString().matches("applications/[^@]+@.*")) {
                 documents.moveFilters(revision);
             }
         }
@@ -75,11 +75,10 @@ final class DocumentsToFormat2 {
     }
 
     private void renameAddresses(Revision revision) {
-        ObjectNode content = contentOf(revision);
-        if (content.has("addresses") && !content.has("address")) {
-            ObjectNode renamed = Json.object();
-            content.forEachEntry((key, value) -> renamed.set(key.equals("addresses") ? "address" : key, value));
-            add(revision.key(), renamed, revision.time(), "renamed 'addresses' to 'address'");
+        String content = revision.content().orElse("{}");
+        String renamed = FormerKeys.renamed(revision.key(), content);
+        if (!renamed.equals(content)) {
+            add(revision.key(), DocumentContent.read(renamed), revision.time(), "renamed 'addresses' to 'address'");
         }
     }
 

@@ -84,7 +84,9 @@ public final class StateUpgrade {
      * @throws StartException if it has a later format, or if files need converting and that fails
      */
     public void run() throws StartException {
-        begin(format.requireAtMost(latest));
+        Mark mark = format.requireAtMost(latest);
+        // A process of format 1 cannot undo an upgrade, so it may have written its own format again since.
+        begin(mark.from() == 1 ? new Mark(mark.number(), 1, 1) : mark);
         finish();
     }
 

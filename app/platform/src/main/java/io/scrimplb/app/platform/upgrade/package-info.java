@@ -3,7 +3,8 @@
  * current one, so that all other code reads only one format.
  *
  * <p>{@link io.scrimplb.app.platform.upgrade.StateUpgrade} saves a copy and runs the migrations. A migration works on
- * the text of the files, and not on the records of their readers, because those change with later formats.
+ * the text of the files, because the records of their readers change with later formats. Where one does use a reader,
+ * such as that of a revision, it needs a copy of that reader once the format changes.
  */
 @NullMarked
 package io.scrimplb.app.platform.upgrade;

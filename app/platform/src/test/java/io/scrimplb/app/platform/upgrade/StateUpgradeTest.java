@@ -185,6 +185,16 @@ class StateUpgradeTest {
     }
 
     @Test
+    void whatAProcessOfFormat1StoresAfterAKilledReplacementIsConvertedAtTheNextStart() throws Exception {
+        thisRelease().beginReplacing();
+        Path late = Files.writeString(state.resolve("cluster/apps.d/late.yaml"), "addresses: 127.0.0.1:4");
+
+        thisRelease().run();
+
+        assertThat(late).hasContent("address: 127.0.0.1:4");
+    }
+
+    @Test
     void aLaterFormatIsRefusedUntouchedUntilItsCopyIsRestored() throws Exception {
         thisRelease().run();
         laterRelease().run();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.TimeLimit;
@@ -29,10 +30,12 @@ public final class Takeover {
         succeeded.complete(false);
     }
 
-    /** Returns the resources, of which those that may change something wait for the outcome. */
+    /** Makes the resources that change something wait for the outcome. A lease does not wait, or it could expire. */
     List<Resource> holdingChanges(List<Resource> resources) {
         return resources.stream()
-                .map(resource -> resource.method().equals("GET") ? resource : waiting(resource))
+                .map(resource -> resource.method().equals("GET") || resource.access() == Access.ANNOUNCE
+                        ? resource
+                        : waiting(resource))
                 .toList();
     }
 

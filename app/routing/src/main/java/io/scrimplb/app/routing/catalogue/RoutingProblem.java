@@ -446,7 +446,7 @@ public enum RoutingProblem implements ProblemCode {
             "tunnel to",
             "The tunnel from {machine} to {name} does not work",
             "The tunnel is down ({error}), so that load balancer cannot send requests through it.",
-            "Check that the load balancer is reachable at this address and does not run an older version.")),
+            "Check that the load balancer is reachable at this address.")),
     TUNNEL_FROM_BACKEND_DOWN(error(
             "tunnel of",
             "The tunnel of {name} does not work",

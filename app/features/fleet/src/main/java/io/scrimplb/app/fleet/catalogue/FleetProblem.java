@@ -118,7 +118,7 @@ public enum FleetProblem implements ProblemCode {
             "shared configuration",
             "{machine} ignores a change in the database",
             "Validation failed: {error}.",
-            "Correct the document in the database.")),
+            "Correct the document in the database. After an upgrade, run 'scrimp config store migrate' first.")),
     DATABASE_MORE_DOCUMENTS_INVALID(warning(
             "shared configuration",
             "{machine} ignores a change in the database",

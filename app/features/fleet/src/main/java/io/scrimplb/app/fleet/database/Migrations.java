@@ -17,8 +17,8 @@ import org.postgresql.PGConnection;
  *
  * <p>To add a migration, put its script next to the existing scripts, append its name to {@link #SCRIPTS}, and add the
  * privileges that load balancers need to {@code grants.sql}. A migration's version is its 1-based position in the list.
- * Never change a released script. Schema changes must be additive, because older load balancers keep using the schema
- * during an upgrade.
+ * Never change a released script. Older load balancers keep using the database during an upgrade, so a script may only add
+ * to the schema, and must leave documents that they can read.
  */
 public final class Migrations {
     private static final List<String> SCRIPTS =

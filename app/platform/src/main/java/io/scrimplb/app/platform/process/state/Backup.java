@@ -232,7 +232,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
             Path root, Path path, Predicate<String> wanted, List<Item> into, Set<Path> leftOut, Opener opener)
             throws IOException {
         String name = root.relativize(path).toString();
-        if (isOfRunningProcess(name) || !wanted.test(name)) {
+        if (isLeftOut(name) || !wanted.test(name)) {
             return;
         }
         // Do not follow symbolic links. This code may run as root, and the service user can create links in this
@@ -273,7 +273,7 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
      * Returns whether to exclude a file from backups. Excluded are lock files, sockets, socket metadata, partly written
      * files, leftovers from an earlier restore or upgrade, and the {@linkplain SavedStates#NOT_BACKED_UP records of this disk}.
      */
-    private static boolean isOfRunningProcess(String name) {
+    private static boolean isLeftOut(String name) {
         return name.startsWith(KEPT)
                 || name.equals(StateFormat.COPIES)
                 || name.matches("handover|admin-[^/]+/(?!token$).*|(.*/)?" + StateDirectory.LOCK_FILE)
@@ -366,6 +366,9 @@ public record Backup(int format, Instant made, List<Place> places, List<Path> le
                                 + ", which a newer release has written; this release reads formats up to "
                                 + StateFormat.CURRENT
                                 + ". Restore it with the newer release, or choose an older backup");
+            }
+            if (format < 1) {
+                throw new ZipException("no format");
             }
             List<Place> places = new ArrayList<>();
             Index index = Json.read(json, Index.class);
