@@ -84,6 +84,7 @@ final class DefaultRoleRunner implements RoleRunner {
         return run(
                 config,
                 Role.LOAD_BALANCER,
+                upgrade,
                 (complete, signals) ->
                         LoadBalancerProcess.run(complete, replaces, opened, signals, this::printSummary));
     }
@@ -110,9 +111,10 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public int runBackend(LoadedConfig config) throws StartException {
-        new StateUpgrade(config.config().loadBalancer().tls().statePath(), Role.BACKEND).run();
+        var upgrade = new StateUpgrade(config.config().loadBalancer().tls().statePath(), Role.BACKEND);
+        upgrade.run();
         MemorySaver.start(Role.BACKEND, OptionalLong.empty());
-        return run(config, Role.BACKEND, (complete, signals) -> {
+        return run(config, Role.BACKEND, upgrade, (complete, signals) -> {
             Backend backend = Backend.start(
                     complete, Optional.of(complete.config().loadBalancer().tls().statePath()));
             ServiceManager.notifyReady(System.getenv());
@@ -127,11 +129,12 @@ final class DefaultRoleRunner implements RoleRunner {
         return run(signals -> signals.await(Demo.start(out)));
     }
 
-    private static int run(LoadedConfig config, Role role, Member member) throws StartException {
+    private static int run(LoadedConfig config, Role role, StateUpgrade upgrade, Member member) throws StartException {
         JGroupsMembership.prepare();
         // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
         // interrupt the wait.
         LoadedConfig complete = ClusterBootstrap.complete(config, role);
+        upgrade.markIfNew();
         return run(signals -> member.run(complete, signals));
     }
 

@@ -124,6 +124,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         var upgrade = new StateUpgrade(state.path(), Role.LOAD_BALANCER);
         if (replaces && before.isEmpty()) {
             upgrade.run();
+            upgrade.markIfNew();
         }
         LoadBalancer started = before.isPresent()
                 ? replace(config, before.get(), upgrade, signals)

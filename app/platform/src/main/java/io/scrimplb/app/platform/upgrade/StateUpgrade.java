@@ -59,6 +59,9 @@ public final class StateUpgrade {
     /** Whether this object has marked the directory as unfinished. */
     private boolean begun;
 
+    /** Whether the directory had no state of this role, and has no number yet. */
+    private boolean isNew;
+
     public StateUpgrade(Path state, Role role) {
         this(state, role, MIGRATIONS, () -> {});
     }
@@ -79,7 +82,7 @@ public final class StateUpgrade {
     }
 
     /**
-     * Upgrades the directory if it has an earlier format.
+     * Upgrades the directory if it has an earlier format. If it is new, {@link #markIfNew} must follow.
      *
      * @throws StartException if it has a later format, or if files need converting and that fails
      */
@@ -103,17 +106,21 @@ public final class StateUpgrade {
         if (mark.equals(Mark.of(latest))) {
             return;
         }
+        isNew = !Files.isDirectory(state) || !Files.isReadable(state);
+        if (isNew) {
+            return;
+        }
         Backup copy;
         List<Path> denied = new ArrayList<>();
         try {
-            if (isEmpty()) {
-                markAsNew();
-                return;
-            }
             copy = Backup.ofState(
                     state, mark.from(), ownNames(), name -> belongsInCopy(name, denied), ContainedFile::openFile);
         } catch (IOException e) {
             throw failure(e);
+        }
+        isNew = denied.isEmpty() && ownItems(copy).stream().allMatch(item -> item.content() == null);
+        if (isNew) {
+            return;
         }
         List<List<Change>> steps = convert(copy, mark.reached());
         StateDirectory lock = lockedDirectory();
@@ -134,17 +141,14 @@ public final class StateUpgrade {
         }
     }
 
-    private boolean isEmpty() throws IOException {
-        return !Files.isDirectory(state)
-                || !Files.isReadable(state)
-                || new StateDirectory(state).names("").stream().noneMatch(this::isOwn);
-    }
-
-    /** A process can run without a state directory, and reports that by itself. */
-    private void markAsNew() {
+    /** Gives a new directory its number. This is a step of its own, so that a refused invitation leaves no file. */
+    public void markIfNew() {
         try {
-            write(Mark.of(latest));
+            if (isNew) {
+                write(Mark.of(latest));
+            }
         } catch (IOException e) {
+            // A process can run without a state directory, and reports that by itself.
             log.debug("cannot record the format of {}: {}", state, reason(e));
         }
     }

@@ -102,10 +102,13 @@ class StateUpgradeTest {
     @Test
     void aNewDirectoryGetsTheNumberAndNoCopy() throws Exception {
         state = directory.resolve("new");
+        Files.createDirectories(state.resolve("credentials"));
+        StateUpgrade upgrade = thisRelease();
 
-        thisRelease().run();
+        upgrade.run();
+        upgrade.markIfNew();
 
-        assertThat(state.toFile().list()).containsExactly("format");
+        assertThat(state.toFile().list()).containsExactlyInAnyOrder("credentials", "format");
         assertThat(state.resolve("format")).hasContent(Integer.toString(StateFormat.CURRENT));
     }
 
@@ -280,7 +283,7 @@ class StateUpgradeTest {
     @Test
     void aDiskThatCannotTakeTheCopyStopsOnlyAStartThatNeedsAConversion() throws Exception {
         Files.writeString(state.resolve("before-upgrade"), "in the way");
-        Files.delete(state.resolve("backend/apps.d/own.yaml"));
+        Files.writeString(state.resolve("backend/apps.d/own.yaml"), "port: 3");
 
         assertThatThrownBy(thisRelease()::run).hasMessageContainingAll("cannot be upgraded", "before-upgrade");
         new StateUpgrade(state, Role.BACKEND).run();
