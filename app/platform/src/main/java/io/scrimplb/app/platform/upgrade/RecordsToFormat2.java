@@ -24,7 +24,7 @@ final class RecordsToFormat2 {
     static void convert(StateFiles files) {
         files.names(WITH_CONSTANTS).forEach(name -> files.editJson(name, RecordsToFormat2::respellConstants));
         files.editJson("cluster/file-defaults.jsonl", RecordsToFormat2::completeDefaults);
-        files.editJson("cluster/backends.json", RecordsToFormat2::removeOwnApplications);
+        files.editJson("cluster/backends.json", RecordsToFormat2::removeUnusedBackends);
         files.names("cluster/history-(charts|events|heartbeat|usage)").stream()
                 .filter(name -> hasFirstHistoryLayout(files.read(name).orElseThrow()))
                 .forEach(files::delete);
@@ -53,10 +53,14 @@ final class RecordsToFormat2 {
         }
     }
 
-    /** The load balancer's own applications come from its files, and must not return as those of a backend. */
-    private static void removeOwnApplications(ObjectNode saved) {
+    /**
+     * The load balancer's own applications come from its files, and must not return as those of a backend. No release has
+     * read an announcement that lists its applications directly. That backend announces them again.
+     */
+    private static void removeUnusedBackends(ObjectNode saved) {
         if (saved.path("backends") instanceof ArrayNode backends) {
-            backends.removeIf(backend -> backend.path("own").asBoolean());
+            backends.removeIf(backend ->
+                    backend.path("own").asBoolean() || backend.path("told").has("applications"));
         }
     }
 

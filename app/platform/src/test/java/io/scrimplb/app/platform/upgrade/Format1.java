@@ -60,7 +60,7 @@ final class Format1 {
                 {"id":"1","machine":"lb","hashes":["abc"],"stamp-millis":9}
                 """);
         files.put("cluster/backends.json", """
-                {"backends":[{"name":"lb","own":true},{"name":"web"}]}""");
+                {"backends":[{"name":"lb","own":true},{"name":"old","told":{"applications":[]}},{"name":"web"}]}""");
         files.put("cluster/incidents.jsonl", """
                 {"kind":"APPLICATION_DOWN","id":"SHOP","subject":{"kind":"application","name":"SHOP"}}
                 """);
