@@ -177,6 +177,24 @@ final class ContainerWatcherTest {
         awaitAnnounced("blog-web/web-1");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aContainerHasAnAddressOnlyWhileItIsConnectedToItsNetwork(boolean isPodman) throws IOException {
+        if (isPodman) {
+            engine.playPodman();
+        }
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.change("web-1", json -> json.remove("NetworkSettings"));
+        engine.event("web-1", "disconnect");
+        awaitAnnounced("blog-web?");
+
+        engine.change("web-1", json -> json.set("NetworkSettings", web("web-1").get("NetworkSettings")));
+        engine.event("web-1", "connect");
+        awaitAnnounced("blog-web/web-1");
+    }
+
     @Test
     void aFailedInspectionAloneTakesNoAddressAway() throws IOException {
         watch(web("web-1"));

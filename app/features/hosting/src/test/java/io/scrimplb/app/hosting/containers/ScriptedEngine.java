@@ -118,9 +118,14 @@ public final class ScriptedEngine implements AutoCloseable {
         return socket;
     }
 
+    /** From now on it says that it is Podman, and sends Podman's form of events. */
+    public void playPodman() {
+        podman = true;
+    }
+
     /** From now on it says that it is a rootless Podman. */
     public void playRootlessPodman() {
-        podman = true;
+        playPodman();
         rootless = true;
     }
 
@@ -209,16 +214,23 @@ public final class ScriptedEngine implements AutoCloseable {
     }
 
     public void kill(String id, int signal) {
-        send(id, "kill", Map.of("signal", Integer.toString(signal)));
+        send("container", id, "kill", Map.of("signal", Integer.toString(signal)));
     }
 
+    /** Sends an event about a container. Connecting and disconnecting it are events of the network. */
     public void event(String id, String action) {
-        send(id, action, Map.of());
+        if (!action.endsWith("connect")) {
+            send("container", id, action, Map.of());
+        } else if (podman) {
+            send("network", id, action, Map.of("image", "", "name", id, "network", "bridge", "podId", ""));
+        } else {
+            send("network", "id-of-bridge", action, Map.of("container", id, "name", "bridge", "type", "bridge"));
+        }
     }
 
     /** In two chunks, because a client must not count on their borders. */
-    private synchronized void send(String id, String action, Map<String, String> attributes) {
-        ObjectNode event = JSON.createObjectNode().put("Type", "container").put("Action", action);
+    private synchronized void send(String type, String id, String action, Map<String, String> attributes) {
+        ObjectNode event = JSON.createObjectNode().put("Type", type).put("Action", action);
         event.putObject("Actor").put("ID", id).set("Attributes", JSON.valueToTree(attributes));
         String line = event + "\n";
         for (SocketChannel subscriber : subscribers) {

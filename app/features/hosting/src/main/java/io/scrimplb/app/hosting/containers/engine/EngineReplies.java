@@ -40,7 +40,13 @@ public final class EngineReplies {
         public String container() {
             return switch (type) {
                 case "container" -> actor.map(Actor::id).orElse("");
-                case "network" -> attribute("container").orElse("");
+                // Docker's actor is the network. Podman's is the container, and it has no such attribute.
+                case "network" ->
+                    action.endsWith("connect")
+                            ? attribute("container")
+                                    .or(() -> actor.map(Actor::id))
+                                    .orElse("")
+                            : "";
                 default -> "";
             };
         }
