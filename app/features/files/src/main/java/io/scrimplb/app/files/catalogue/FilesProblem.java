@@ -32,11 +32,16 @@ public enum FilesProblem implements ProblemCode {
             "To follow the link, add the target's directory to files.follow-links. Add it to"
                     + " allowed-dirs as well if the application has a file of its own or uses"
                     + " 'follow-links: true'.")),
+    SCRIPT_NOT_RUN(warning(
+            Subject.APPLICATION,
+            "A script of {name} is not run",
+            "A script in {directory} got 403, because files.no-scripts-in covers it. By default, that key covers every directory named uploads.",
+            "If visitors cannot put files there, list only the other directories, or write 'no-scripts-in: []'.")),
     HTACCESS_UNREADABLE(warning(
             Subject.APPLICATION,
             "An .htaccess file of {name} cannot be read",
             "Requests for {directory} get 403, because its .htaccess cannot be read ({error}).",
-            "If the directory is meant to be public, make the file readable or remove it.")),
+            "If the directory is meant to be public, correct the file, make it readable or remove it.")),
     HTACCESS_RULES_UNSUPPORTED(warning(
             Subject.APPLICATION,
             "An .htaccess file of {name} has unsupported rules",

@@ -9,6 +9,8 @@ import io.scrimplb.app.files.server.Htaccess.Rule;
 import io.scrimplb.app.files.server.HtaccessConditions.Applies;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.Lookalikes;
+import io.scrimplb.io.Utf8Text;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,6 +55,15 @@ final class HtaccessParser {
 
     private static final String BYTE_ORDER_MARK = RequestPath.bytesOf("\uFEFF");
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|'([^']*+)'|(\\S++)");
+    /** The part of a line before its comment. */
+    private static final Pattern STATEMENT = Pattern.compile("(?s)(?!#)(?:\"[^\"]*+\"|(?!\\s#).)*+");
+
+    private static final Pattern DIRECTIVE_NAME = Pattern.compile("[!-~]++(?:\\s|$)");
+
+    /** Matches the beginning of the directives whose arguments decide about access, apart from rewrites. */
+    private static final Pattern ACCESS_DIRECTIVE = Pattern.compile(
+            "<|require|allow|deny|order|satisfy|authmerging|php_\\w+\\s+engine|(set|remove)handler|redirect(match)?\\W+(4|gone)");
+
     private static final Pattern SCRIPTS_OFF = Pattern.compile(
             "php_(flag|value) engine (off|0)|removehandler .*\\bphp\\b.*|sethandler (none|default-handler)");
     private static final Pattern STOPPING_FLAG = Pattern.compile("[\\[,](l|last|end|s=\\d+)[,\\]]");
@@ -226,6 +237,7 @@ final class HtaccessParser {
         List<Boolean> required = new ArrayList<>();
         while (lines.hasNext()) {
             String line = nextLine();
+            checkCharacters(line);
             if (line.startsWith("</")) {
                 if (nesting > 1) {
                     break;
@@ -239,6 +251,30 @@ final class HtaccessParser {
         }
         nesting--;
         return required;
+    }
+
+    /**
+     * Refuses a line that we would misread, although its author may have meant it to deny access. Apache answers 500 if
+     * it does not know the name of a directive. Comments and texts for visitors may contain any bytes.
+     */
+    private void checkCharacters(String line) throws IOException {
+        Matcher beforeComment = STATEMENT.matcher(line);
+        if (!beforeComment.lookingAt() || beforeComment.end() == 0) {
+            return;
+        }
+        if (beforeComment.group().indexOf(0) >= 0) {
+            throw new IOException("it " + Utf8Text.IS_UTF_16);
+        }
+        byte[] bytes = beforeComment.group().getBytes(StandardCharsets.ISO_8859_1);
+        String statement = new String(bytes, StandardCharsets.UTF_8).toLowerCase(Locale.ROOT);
+        Optional<String> odd = Lookalikes.firstIn(statement)
+                .or(() -> statement.contains("\uFFFD") ? Optional.of("a byte that is not UTF-8") : Optional.empty());
+        boolean decidesAccess = ACCESS_DIRECTIVE.matcher(statement).lookingAt()
+                || (statement.startsWith("rewriterule")
+                        && REFUSING_FLAG.matcher(statement).find());
+        if (!DIRECTIVE_NAME.matcher(statement).lookingAt() || (decidesAccess && odd.isPresent())) {
+            throw new IOException("line " + lineNumber + " contains " + odd.orElse("no valid directive"));
+        }
     }
 
     private List<Boolean> readContainer(List<String> words, Section section, boolean conditional) throws IOException {

@@ -244,7 +244,11 @@ final class Resolver {
         if (settings.php().isPresent()
                 && file.name().endsWith(SCRIPT)
                 && file.realName().endsWith(SCRIPT)) {
-            return access.forbidsScript(file) ? FORBIDDEN : new Script(file, pathInfo);
+            if (access.forbidsScript(file)) {
+                root.report(FilesProblem.SCRIPT_NOT_RUN.of(arg("directory", settings.label())));
+                return FORBIDDEN;
+            }
+            return new Script(file, pathInfo);
         }
         if (settings.php().isEmpty() && file.name().endsWith(SCRIPT)) {
             root.report(FilesProblem.PHP_NOT_CONFIGURED.of(arg("directory", settings.label())));

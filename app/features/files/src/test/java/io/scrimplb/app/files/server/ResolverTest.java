@@ -11,6 +11,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -274,6 +275,61 @@ final class ResolverTest {
 
         configure("php: 'unix:@/s', fallback: /d/index.php, no-scripts-in: '@/site/d'");
         expect("/missing 403");
+    }
+
+    @Test
+    void uploadedScriptsRunOnlyIfTheSiteAsksForIt() throws IOException {
+        touch("uploads/x.php", "w/Uploads/2027/x.php", "uploads/a.png", "uploads.php");
+
+        expect("/uploads/x.php 403", "/w/Uploads/2027/x.php/a.png 403");
+        assertThat(refusals.toString()).contains("no-scripts-in: []");
+        expect("/uploads/a.png file /uploads/a.png", "/uploads.php run /uploads.php");
+
+        configure(PHP + ", no-scripts-in: ");
+        expect("/uploads/x.php 403");
+
+        configure(PHP + ", no-scripts-in: []");
+        expect("/uploads/x.php run /uploads/x.php");
+    }
+
+    /** A semicolon stands for a line break. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            UTF-16       | Require all denied                                 | UTF-16
+            UTF-16LE     | Require all denied                                 | UTF-16
+            UTF-16BE     | # private;Require all denied                       | UTF-16
+            UTF-16LE     | # private;Require all denied                       | UTF-16
+            UTF-8        | Require\u00a0all denied                            | line 1 contains a no-break space
+            UTF-8        | # private;\u00a0Require all denied                 | line 2 contains a no-break space
+            UTF-8        | Re\u200bquire all denied                           | invisible character
+            UTF-8        | Require all granted;Deny from\u00a0all             | line 2
+            UTF-8        | <Files “a.txt”>;Require all denied;</Files>        | typographic quote
+            UTF-8        | <Limit GET\u00a0POST>;Require all denied;</Limit>  | no-break space
+            UTF-8        | RewriteRule .* -\u00a0[F]                          | no-break space
+            UTF-8        | RedirectMatch 403\u00a0.*                          | no-break space
+            windows-1252 | Require\u00a0all denied                            | line 1
+            windows-1252 | <Files “a.txt”>;Require all denied;</Files>        | line 1
+            """)
+    void anAccessFileThatCannotBeReadWithCertaintyClosesItsDirectory(String encoding, String text, String cause)
+            throws IOException {
+        Files.writeString(file("d/.htaccess"), text.replace(";", "\r\n"), Charset.forName(encoding));
+
+        expect("/d/a.txt 403", "/d/sub/b.txt 403", "/index.html file /index.html");
+        assertThat(refusals.toString()).contains(cause);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-8", "windows-1252"})
+    void bytesInCommentsAndTextsCloseNothing(String encoding) throws IOException {
+        String text = """
+                # “Geschützt”\u00a0– \0
+                \tRequire all granted # für\u00a0alle
+                ErrorDocument 404 "Nicht\u00a0gefunden – “leider”"
+                RewriteRule ^über–uns$ /about [R=301,L]
+                """;
+        Files.writeString(file("d/.htaccess"), text, Charset.forName(encoding));
+
+        expect("/d/a.txt file /d/a.txt");
     }
 
     @Test

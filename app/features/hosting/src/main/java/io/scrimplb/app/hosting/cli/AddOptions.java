@@ -273,11 +273,6 @@ final class AddOptions {
         if (php.getAsBoolean() && !files.has("php")) {
             files.put("php", "unix:" + phpSocket());
         }
-        if (php.getAsBoolean() && !files.has("no-scripts-in")) {
-            // Do not run scripts that visitors have uploaded. WordPress and many other applications store such files in
-            // directories named "uploads".
-            files.putArray("no-scripts-in").add("uploads");
-        }
         return files;
     }
 

@@ -104,11 +104,12 @@ public final class LocalTargetSchema {
                             + " missing scripts, styles and images get 404 instead of that page.")
             .defaultsTo("false");
     static final Key<List<String>> NO_SCRIPTS_IN = Key.of(
-            "no-scripts-in",
-            new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::subdirectory)),
-            "Directories in which scripts must not run. Requests for scripts in these directories or"
-                    + " their subdirectories get 403. A plain name such as 'uploads' matches at any depth. A"
-                    + " path such as /wp-content/uploads is relative to 'dir'.");
+                    "no-scripts-in",
+                    new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::subdirectory)),
+                    "Directories in which scripts must not run. Requests for scripts in these directories or"
+                            + " their subdirectories get 403. A plain name such as 'uploads' matches at any depth. A"
+                            + " path such as /wp-content/uploads is relative to 'dir'. Your list replaces the default, and [] lets all scripts run.")
+            .defaultsTo("uploads");
     static final Key<List<String>> FOLLOW_LINKS = Key.of(
             "follow-links",
             new ListType<>(
