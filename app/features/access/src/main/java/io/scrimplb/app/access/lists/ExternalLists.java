@@ -14,6 +14,7 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.AllowFilter;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -34,6 +35,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,7 +48,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held. */
+/**
+ * Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held.
+ *
+ * <p>A faulty file protects more, never less. A deny list keeps its last good contents, whereas an allow list admits only
+ * the networks that can be read in the file now.
+ */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
 
@@ -181,7 +188,10 @@ public final class ExternalLists implements AutoCloseable {
             long revision = used.stream().mapToLong(list -> list.revision).sum();
             return names(filter).isEmpty()
                     ? filter
-                    : filter.map(list -> new AllowFilter.Bound((ClientListSpec) list, List.copyOf(used), revision));
+                    : filter.map(list -> new AllowFilter.Bound(
+                            (ClientListSpec) list,
+                            used.stream().map(watched -> watched.seenBy(list)).toList(),
+                            revision));
         });
         return filters.equals(upstream.filters()) ? upstream : upstream.withOnly(filters);
     }
@@ -233,7 +243,7 @@ public final class ExternalLists implements AutoCloseable {
             changed.accept(fileBytes());
         }
         // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
-        files.forEach(list -> timer.after(GRACE, () -> list.networks = null));
+        files.forEach(list -> timer.after(GRACE, list::forget));
     }
 
     /** Blocks for as long as a client would have to wait for any list. */
@@ -304,6 +314,22 @@ public final class ExternalLists implements AutoCloseable {
         changed.accept(fileBytes());
     }
 
+    private synchronized void publishFile(WatchedList list, ListFile.Contents contents) {
+        publishListed(list, contents.networks());
+        if (contents.fault().isEmpty()) {
+            publish(list, contents.networks());
+            endWait(list);
+        }
+    }
+
+    private synchronized void publishListed(WatchedList list, @Nullable NetworkSet listed) {
+        if (list.listed != null && !list.awaited) {
+            list.revision++;
+        }
+        list.listed = listed;
+        changed.accept(fileBytes());
+    }
+
     private synchronized void publishIfAbsent(WatchedList list, NetworkSet networks) {
         if (list.networks == null) {
             publish(list, networks);
@@ -356,10 +382,39 @@ public final class ExternalLists implements AutoCloseable {
         lists.values().forEach(this::endWait);
     }
 
+    /** A file as an allow list sees it. One that has never been valid may be no list at all, so it admits nobody. */
+    private record AllowedFile(WatchedList file) implements AllowFilter.ExternalList {
+        @Override
+        public @Nullable NetworkSet networks() {
+            return file.networks() == null ? null : file.listed;
+        }
+
+        @Override
+        public boolean isAwaited() {
+            return file.isAwaited();
+        }
+
+        @Override
+        public void addWaiter(Runnable waiter) {
+            file.addWaiter(waiter);
+        }
+
+        @Override
+        public void removeWaiter(Runnable waiter) {
+            file.removeWaiter(waiter);
+        }
+    }
+
     /** One file or host name. At most one thread updates it at a time. */
     private final class WatchedList implements AllowFilter.ExternalList {
         final Name name;
+
+        /** The last good contents. */
         volatile @Nullable NetworkSet networks;
+
+        /** The networks that the file has now, or null if it cannot be read. Usually the same set as {@code networks}. */
+        volatile @Nullable NetworkSet listed;
+
         volatile @Nullable Problem problem;
         volatile boolean attempted;
         volatile boolean awaited;
@@ -416,12 +471,23 @@ public final class ExternalLists implements AutoCloseable {
             }
         }
 
+        AllowFilter.ExternalList seenBy(FilterSpec filter) {
+            return filter instanceof AllowSpec && name.kind() == Kind.FILE ? new AllowedFile(this) : this;
+        }
+
+        void forget() {
+            networks = null;
+            listed = null;
+        }
+
         boolean isPending() {
             return !attempted;
         }
 
         long memoryBytes() {
-            return Objects.requireNonNullElse(networks, NetworkSet.NONE).memoryBytes();
+            NetworkSet good = Objects.requireNonNullElse(networks, NetworkSet.NONE);
+            NetworkSet present = listed;
+            return good.memoryBytes() + (present == null || present == good ? 0 : present.memoryBytes());
         }
 
         void update() {
@@ -477,6 +543,10 @@ public final class ExternalLists implements AutoCloseable {
             try {
                 return reader.read(() -> ListFile.check(named, allowedDirs.get()));
             } catch (IOException e) {
+                // One failure is no reason to lock everybody out, because an editor may be replacing the file.
+                if (problem != null && listed != null) {
+                    publishListed(this, null);
+                }
                 polled.reset();
                 stableNanos = timer.nanoTime();
                 throw e;
@@ -486,26 +556,37 @@ public final class ExternalLists implements AutoCloseable {
         private void load(ListFile.Checked file) throws IOException {
             polled.markHandled();
             readNanos = timer.nanoTime();
-            long bytes = reader.read(file::measure);
-            reserve(this, bytes);
-            NetworkSet read;
+            ListFile.Contents contents;
             try {
-                read = reader.read(() -> file.readIfUnchanged(bytes)).orElse(null);
-                if (read == null) {
-                    polled.reset();
-                    if (isPending()) {
-                        throw keepsChanging();
-                    }
-                    return;
-                }
-                publish(this, read);
-                endWait(this);
-            } finally {
-                release(this, bytes);
+                contents = readAndPublish(file).orElse(null);
+            } catch (IOException e) {
+                publishListed(this, null);
+                throw e;
             }
+            if (contents == null) {
+                polled.reset();
+                if (isPending()) {
+                    throw keepsChanging();
+                }
+                return;
+            }
+            NetworkSet read = contents.whole();
             problem = null;
             log.info("loaded the address list {} (networks: {})", this, read.size());
             save(read);
+        }
+
+        /** Returns empty if the file has changed since it was checked. */
+        private Optional<ListFile.Contents> readAndPublish(ListFile.Checked file) throws IOException {
+            long bytes = reader.read(file::measure);
+            reserve(this, bytes);
+            try {
+                Optional<ListFile.Contents> read = reader.read(() -> file.readIfUnchanged(bytes));
+                read.ifPresent(contents -> publishFile(this, contents));
+                return read;
+            } finally {
+                release(this, bytes);
+            }
         }
 
         private IOException keepsChanging() {

@@ -3,12 +3,15 @@ package io.scrimplb.app.access.lists;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.io.Lookalikes;
+import io.scrimplb.io.Utf8Text;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.transport.address.IpNetwork;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -37,16 +40,16 @@ final class ListFile {
      * @param base the allowed directory that contains the file; empty if the file may be anywhere
      */
     record Checked(FileStamp stamp, Optional<Path> base) {
-        /** Reads the file, and gives up as soon as its networks need more than {@code heapBytes}. */
+        /** Reads the file, and gives up at its first fault, or as soon as its networks need more than {@code heapBytes}. */
         NetworkSet read(long heapBytes) throws IOException {
-            return parseWith(new ListFile(heapBytes, true)).builder.build();
+            return parseWith(new ListFile(heapBytes, true)).result().whole();
         }
 
-        /** Like {@link #read}, but returns empty if the file has changed since the check. */
-        Optional<NetworkSet> readIfUnchanged(long heapBytes) throws IOException {
+        /** Reads the valid lines. Returns empty if the file has changed since the check. */
+        Optional<Contents> readIfUnchanged(long heapBytes) throws IOException {
             try {
-                NetworkSet networks = read(heapBytes);
-                return stamp.isCurrent() ? Optional.of(networks) : Optional.empty();
+                Contents contents = parseWith(new ListFile(heapBytes, true)).result();
+                return stamp.isCurrent() ? Optional.of(contents) : Optional.empty();
             } catch (UnusableException e) {
                 if (stamp.isCurrent()) {
                     throw e;
@@ -55,7 +58,7 @@ final class ListFile {
             }
         }
 
-        /** Validates the file without keeping its networks, and returns the heap that {@link #read} will need. */
+        /** Parses the file without keeping its networks, and returns the heap that {@link #read} will need. */
         long measure() throws IOException {
             return parseWith(new ListFile(Long.MAX_VALUE, false)).neededBytes;
         }
@@ -68,6 +71,21 @@ final class ListFile {
                 parser.parse(in);
                 return parser;
             }
+        }
+    }
+
+    /**
+     * What a file says.
+     *
+     * @param networks those of the valid lines
+     * @param fault the first reason to think that some networks are missing
+     */
+    record Contents(NetworkSet networks, Optional<String> fault) {
+        NetworkSet whole() throws UnusableException {
+            if (fault.isPresent()) {
+                throw new UnusableException(fault.get());
+            }
+            return networks;
         }
     }
 
@@ -86,6 +104,7 @@ final class ListFile {
     private long neededBytes;
     private int line = 1;
     private int networks;
+    private Optional<String> fault = Optional.empty();
 
     private ListFile(long heapBytes, boolean keepsNetworks) {
         this.heapBytes = heapBytes;
@@ -103,8 +122,7 @@ final class ListFile {
             throw new UnusableException("It is not a regular file");
         } else if (!Files.isReadable(file)) {
             throw new UnusableException("The load balancer's user has no permission to read the file");
-        } else if (attributes.size() == 0) {
-            throw empty();
+
         } else if (attributes.size() > MAX_BYTES) {
             throw tooLarge();
         }
@@ -141,6 +159,7 @@ final class ListFile {
         boolean inComment = false;
         boolean hasComment = false;
         long total = 0;
+        char previous = 0;
         for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
             total += count;
             if (total > MAX_BYTES) {
@@ -148,26 +167,38 @@ final class ListFile {
             }
             for (int i = 0; i < count; i++) {
                 char next = (char) (buffer[i] & 0xff);
-                if (next == '\n' || next == '\r') {
+                if (next == 0) {
+                    throw new UnusableException("It " + Utf8Text.IS_UTF_16);
+                } else if (next == '\n' || next == '\r') {
                     add(entry.toString());
                     entry.setLength(0);
                     inComment = false;
-                    line += next == '\n' ? 1 : 0;
+                    line += next == '\n' && previous == '\r' ? 0 : 1;
                 } else if (next == '#' || next == ';') {
                     inComment = true;
                     hasComment = true;
                 } else if (!inComment && entry.append(next).length() > MAX_ENTRY_CHARS) {
-                    throw invalidLine();
+                    throw new UnusableException(invalidLine(""));
                 }
+                previous = next;
             }
         }
         if (!inComment && looksCutOff(entry.toString().strip())) {
-            throw new UnusableException("The file seems to end in the middle of line " + line);
+            noteFault("The file seems to end in the middle of line " + line);
+        } else {
+            add(entry.toString());
         }
-        add(entry.toString());
         if (networks == 0 && !hasComment) {
-            throw empty();
+            noteFault("The file is empty; if that is intended, add a comment such as '# empty'");
         }
+    }
+
+    private void noteFault(String reason) {
+        fault = fault.or(() -> Optional.of(reason));
+    }
+
+    private Contents result() {
+        return new Contents(builder.build(), fault);
     }
 
     /** Detects a lost digit, which would turn {@code 203.0.113.0/24} into a quarter of the internet. */
@@ -189,8 +220,9 @@ final class ListFile {
                     ? builder.add(entry).memoryBytes()
                     : neededBytes + new NetworkSet.Builder().add(entry).memoryBytes();
         } catch (IllegalArgumentException quotesTheEntry) {
-            throw invalidLine();
+            noteFault(invalidLine(entry));
         }
+        // Invalid lines count too, which limits the time spent on a file that is no list.
         if (++networks > MAX_NETWORKS) {
             throw new UnusableException("The file has more than " + MAX_NETWORKS + " networks");
         } else if (neededBytes > heapBytes) {
@@ -204,12 +236,10 @@ final class ListFile {
                 + " and any container memory limit");
     }
 
-    private UnusableException invalidLine() {
-        return new UnusableException("Line " + line + " is not an address or a network");
-    }
-
-    private static UnusableException empty() {
-        return new UnusableException("The file is empty; if that is intended, add a comment such as '# empty'");
+    private String invalidLine(String bytes) {
+        String text = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        return "Line " + line + " is not an address or a network"
+                + Lookalikes.firstIn(text).map(name -> ", and contains " + name).orElse("");
     }
 
     private static UnusableException tooLarge() {

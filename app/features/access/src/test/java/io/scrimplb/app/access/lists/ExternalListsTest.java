@@ -21,6 +21,8 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -168,6 +170,87 @@ class ExternalListsTest {
         assertThat(lists.problems()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"emptied", "blank", "invalid", "deleted", "directory", "UTF-16", "many"})
+    void anAddressThatIsNoLongerInTheFileIsNoLongerAllowed(String damage) throws Exception {
+        var filter = new AllowSpec(List.of(write("10.0.0.1\n"), "10.0.0.9"));
+        bind(filter);
+        Path file = directory.resolve("list");
+        Files.delete(file);
+        switch (damage) {
+            case "emptied" -> write("");
+            case "blank" -> write(" \r\n");
+            case "invalid" -> write("// 10.0.0.1\n");
+            case "directory" -> Files.createDirectory(file);
+            case "UTF-16" -> Files.writeString(file, "10.0.0.2\n", StandardCharsets.UTF_16);
+            case "many" -> write("10.0.0.2\n".repeat(201));
+            default -> assertThat(file).doesNotExist();
+        }
+        poll(2);
+        assertThat(admitted("10.0.0.1", "10.0.0.9")).containsExactly("10.0.0.9");
+        assertThat(lists.problems()).hasSize(1);
+
+        close();
+        open();
+        bind(filter);
+        assertThat(admitted("10.0.0.1", "10.0.0.9")).as("after a restart").containsExactly("10.0.0.9");
+
+        Files.deleteIfExists(file);
+        write("10.0.0.1\n");
+        poll(2);
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+        assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aMistakeInAnAllowListLocksOutNobodyWhoIsStillListed() throws Exception {
+        var filter = new AllowSpec(List.of(write("10.0.0.1\n10.0.0.2\n")));
+        bind(filter);
+
+        write("10.0.0.x\r10.0.0.1\r10.0.0.0/2");
+        poll(2);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(lists.problems().toString()).contains("Line 1");
+
+        close();
+        open();
+        bind(filter);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anAllowListThatIsBeingReplacedLocksOutNobody(boolean isDeletedFirst) throws Exception {
+        bind(new AllowSpec(List.of(write("10.0.0.1\n"))));
+        joinUpdates();
+
+        write("");
+        if (isDeletedFirst) {
+            Files.delete(directory.resolve("list"));
+        }
+        poll(1);
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+
+        write("10.0.0.1\n10.0.0.2\n");
+        poll(1);
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UTF-16, '10.0.0.1', UTF-16",
+        "UTF-16LE, '# office;10.0.0.1', UTF-16",
+        "UTF-8, '10.0.0.1;10.0.0.2\u00a0;', 'Line 2 is not an address or a network, and contains a no-break space'",
+        "windows-1252, '# Büro;10.0.0.1–10.0.0.9', Line 2"
+    })
+    void theMessageAboutAFileNamesTheCause(String encoding, String lines, String cause) throws Exception {
+        Path file = Files.writeString(directory.resolve("list"), lines.replace(';', '\r'), Charset.forName(encoding));
+        bind(new DenySpec(List.of("file:" + file)));
+
+        assertThat(admitted("10.0.0.1")).isEmpty();
+        assertThat(lists.problems().toString()).contains(cause);
+    }
+
     @Test
     void aFileHasALimitedNumberOfNetworks() throws Exception {
         write("1.1.1.1\n".repeat(ListFile.MAX_NETWORKS + 1));
@@ -220,7 +303,7 @@ class ExternalListsTest {
 
     @Test
     void theSavedCopyIsTheListThatWasLoaded() throws Exception {
-        var filter = new AllowSpec(List.of(write("10.0.0.0/24\nfd00::1\n::1\n")));
+        var filter = new DenySpec(List.of(write("10.0.0.0/24\nfd00::1\n::1\n")));
         onChange = () -> directory.resolve("list").toFile().delete();
         bind(filter);
         close();
@@ -228,7 +311,7 @@ class ExternalListsTest {
         bind(filter);
 
         assertThat(admitted("10.0.0.9", "10.0.1.0", "fd00::1", "fd00::2", "::1"))
-                .containsExactly("10.0.0.9", "fd00::1", "::1");
+                .containsExactly("10.0.1.0", "fd00::2");
     }
 
     @Test
@@ -253,7 +336,7 @@ class ExternalListsTest {
         Files.createSymbolicLink(link, Files.writeString(outside.resolve("private"), "10.0.0.2"));
         poll(2);
 
-        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).isEmpty();
         assertThat(lists.problems().toString()).contains("outside allowed-dirs");
     }
 
@@ -305,7 +388,7 @@ class ExternalListsTest {
 
     @Test
     void aBlockedReadDelaysNeitherAnotherFileNorItsOwnSavedCopy() throws Exception {
-        var blocked = new AllowSpec(List.of(write("10.0.0.1")));
+        var blocked = new DenySpec(List.of(write("10.0.0.1")));
         var other = new AllowSpec(List.of("file:" + Files.writeString(directory.resolve("other"), "10.0.0.3")));
         bind(blocked);
         close();
@@ -335,12 +418,12 @@ class ExternalListsTest {
             bindWithoutWaiting(blocked);
             timer.advance(SAVED_COPY_DELAY);
             await().atMost(Patience.PATIENCE).until(() -> !waits("10.0.0.1"));
-            assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+            assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
         } finally {
             holder.destroy();
         }
         joinUpdates();
-        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
     }
 
     @Test
@@ -376,7 +459,7 @@ class ExternalListsTest {
 
     @Test
     void theSavedCopySurvivesAShortAbsenceOfItsApplication() throws Exception {
-        var filter = new AllowSpec(List.of(write("10.0.0.1")));
+        var filter = new DenySpec(List.of(write("10.0.0.1")));
         bind(filter);
         write("broken");
         poll(11);
@@ -384,7 +467,7 @@ class ExternalListsTest {
         poll(2);
         bind(filter);
 
-        assertThat(admitted("10.0.0.1")).isNotEmpty();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
     }
 
     private String write(String text) throws IOException {
