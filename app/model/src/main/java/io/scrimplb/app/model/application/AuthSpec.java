@@ -140,9 +140,14 @@ public record AuthSpec(
         return domains.stream().anyMatch(domain -> Claims.covers(domain, host));
     }
 
-    /** Returns whether an {@code emails} entry matches the given address, which must be in lower case. */
-    public static boolean coversEmail(String entry, String email) {
-        return entry.equals(EVERYBODY) || (entry.startsWith("@") ? email.endsWith(entry) : email.equals(entry));
+    /**
+     * Returns whether an {@code emails} entry matches the given address, which must be in lower case.
+     *
+     * @param isPrivate whether the account is outside the control of the domain's owner
+     */
+    public static boolean coversEmail(String entry, String email, boolean isPrivate) {
+        return entry.equals(EVERYBODY)
+                || (entry.startsWith("@") ? !isPrivate && email.endsWith(entry) : email.equals(entry));
     }
 
     public AuthSpec withService(Optional<LoginConfig> known) {

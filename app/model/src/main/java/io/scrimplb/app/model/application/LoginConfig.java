@@ -97,6 +97,11 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
             scopes = List.copyOf(scopes);
         }
 
+        /** Returns whether an issuer is Google, where anybody can register a private account with any address. */
+        public static boolean isGoogle(URI issuer) {
+            return "accounts.google.com".equalsIgnoreCase(issuer.getHost());
+        }
+
         /** Returns whether the URL's host is {@code localhost} or a loopback address. */
         public static boolean isLoopback(URI url) {
             String host = Objects.requireNonNullElse(url.getHost(), "");

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.api;
 
+import io.scrimplb.app.access.auth.oidc.User;
 import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -121,7 +122,8 @@ public final class ConsoleDomain implements AutoCloseable {
         }
         return name.isEmpty() && email.isEmpty() && groups.isEmpty()
                 ? Optional.empty()
-                : console.fromLogin(email.isEmpty() ? name : email, email, groups);
+                : console.fromLogin(
+                        email.isEmpty() ? name : email, email, headers.containsKey(User.PRIVATE_HEADER), groups);
     }
 
     private static String fingerprint(Optional<LoginConfig> login) {

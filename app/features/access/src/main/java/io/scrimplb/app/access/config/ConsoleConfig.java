@@ -54,7 +54,7 @@ public record ConsoleConfig(
             members.users()
                     .keySet()
                     .forEach(name -> times.put(passwordRule(members, name), ConsoleSessions.SESSION_TIME));
-            members.emails().forEach(email -> times.put(loginRule(login, members, "email", email), ofLogin));
+            members.emails().forEach(email -> times.put(emailRule(login, members, email), ofLogin));
             members.groups().forEach(group -> times.put(loginRule(login, members, "group", group), ofLogin));
         }
         return new ConsoleConfig(domain, login, List.copyOf(roles), Map.copyOf(times));
@@ -95,15 +95,16 @@ public record ConsoleConfig(
      * neither an operator nor a viewer.
      *
      * @param email the lower-case address; may be empty
+     * @param isPrivate see {@link AuthSpec#coversEmail}
      */
-    public Optional<User> fromLogin(String name, String email, List<String> groups) {
+    public Optional<User> fromLogin(String name, String email, boolean isPrivate, List<String> groups) {
         String allowed = name.replaceAll("^[^\\p{L}\\p{N}]+", "").replaceAll("[^\\p{L}\\p{N}._@+-]", "_");
         String shown = allowed.isEmpty() ? "user" : allowed.substring(0, Math.min(allowed.length(), MAX_NAME_CHARS));
         return roles.stream()
                 .flatMap(members -> Stream.concat(
                                 members.emails().stream()
-                                        .filter(wanted -> AuthSpec.coversEmail(wanted, email))
-                                        .map(wanted -> loginRule(login, members, "email", wanted)),
+                                        .filter(wanted -> AuthSpec.coversEmail(wanted, email, isPrivate))
+                                        .map(wanted -> emailRule(login, members, wanted)),
                                 members.groups().stream()
                                         .filter(groups::contains)
                                         .map(group -> loginRule(login, members, "group", group)))
@@ -123,6 +124,14 @@ public record ConsoleConfig(
      */
     private static String passwordRule(RoleMembers members, String name) {
         return rule(members, "user " + name + " " + members.users().get(name));
+    }
+
+    /** A domain at Google excludes private accounts. Its rule has an ID of its own, which no session of theirs has. */
+    private static String emailRule(Optional<LoginConfig> login, RoleMembers members, String entry) {
+        boolean atGoogle = login.isPresent()
+                && login.get().kind() instanceof LoginConfig.Oidc oidc
+                && LoginConfig.Oidc.isGoogle(oidc.issuer());
+        return loginRule(login, members, atGoogle && entry.startsWith("@") ? "managed domain" : "email", entry);
     }
 
     private static String loginRule(Optional<LoginConfig> login, RoleMembers members, String kind, String entry) {

@@ -39,6 +39,9 @@ public final class LoginPages {
                         + (user.email().isEmpty()
                                 ? " The identity provider did not report a verified email address for this account."
                                 : "")
+                        + (user.isPrivate()
+                                ? " It is a private Google account, so it is admitted only by its full address, not by its domain."
+                                : "")
                         + "</p>" + button(logout));
     }
 

@@ -32,6 +32,10 @@ public record Session(User user, long created, boolean partial, int askedFor) {
      */
     private static final int MAX_ASKED_GROUPS = 3;
 
+    // The flags in the second line of an encoded session.
+    private static final String PARTIAL = "1";
+    private static final String PRIVATE = "p";
+
     /**
      * Creates a session with as many of the user's groups as fit in a cookie. If not all fit, groups needed by the
      * current access rule come first, then the groups in {@code earlier}, then the rest.
@@ -59,7 +63,7 @@ public record Session(User user, long created, boolean partial, int askedFor) {
             }
         }
         return new Session(
-                new User(user.subject(), user.email(), user.name(), kept),
+                new User(user.subject(), user.email(), user.name(), kept, user.isPrivate()),
                 now,
                 kept.size() < ordered.size(),
                 attempt.groups().hashCode());
@@ -83,7 +87,7 @@ public record Session(User user, long created, boolean partial, int askedFor) {
     String encode() {
         List<String> lines = new ArrayList<>(List.of(
                 Long.toString(created),
-                partial ? "1" : "",
+                (partial ? PARTIAL : "") + (user.isPrivate() ? PRIVATE : ""),
                 Integer.toString(askedFor),
                 user.subject(),
                 user.email(),
@@ -95,9 +99,14 @@ public record Session(User user, long created, boolean partial, int askedFor) {
     static Session decode(String text) {
         List<String> lines = List.of(text.split("\n", -1));
         return new Session(
-                new User(lines.get(3), lines.get(4), lines.get(5), lines.subList(6, lines.size())),
+                new User(
+                        lines.get(3),
+                        lines.get(4),
+                        lines.get(5),
+                        lines.subList(6, lines.size()),
+                        lines.get(1).contains(PRIVATE)),
                 Long.parseLong(lines.get(0)),
-                !lines.get(1).isEmpty(),
+                lines.get(1).contains(PARTIAL),
                 Integer.parseInt(lines.get(2)));
     }
 }

@@ -49,10 +49,12 @@ public final class SessionKeys {
         if (secrets.isEmpty() && clientSecret.length() < MIN_CLIENT_SECRET_CHARS) {
             return null;
         }
-        // The "2" is the version of the session format. Increment it when the format changes. Each version derives a
-        // different key, so incompatible cookies are rejected instead of misread.
+        // The number is the version of the session format. Increment it when the format changes. Each version derives a
+        // different key, so incompatible cookies are rejected instead of misread. Version 3 marks private accounts,
+        // which only Google has.
+        int version = LoginConfig.Oidc.isGoogle(config.issuer()) ? 3 : 2;
         String purpose = String.join(
-                "\n", "login sessions 2", login, config.issuer().toString(), config.clientId(), clientSecret);
+                "\n", "login sessions " + version, login, config.issuer().toString(), config.clientId(), clientSecret);
         Stream<byte[]> keys = secrets.isEmpty()
                 ? Stream.of(Sha256.hash(purpose))
                 : secrets.stream().map(secret -> secret.deriveKey(purpose));

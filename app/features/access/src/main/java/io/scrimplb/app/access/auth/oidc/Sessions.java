@@ -183,6 +183,9 @@ public final class Sessions {
                 edits.add(HeaderEdit.set(name, RequestPath.bytesOf(value)));
             }
         }
+        if (user.isPrivate()) {
+            edits.add(HeaderEdit.set(User.PRIVATE_HEADER, "true"));
+        }
         return List.copyOf(edits);
     }
 

@@ -2,7 +2,9 @@ package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import java.io.IOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,8 +19,14 @@ import org.slf4j.LoggerFactory;
  * @param subject the user's permanent ID at the provider
  * @param email the lower-case address; empty unless the provider has verified it
  * @param name the display name; may be empty
+ * @param isPrivate whether the account belongs to a person, rather than to the owner of the address's domain. Such an
+ *     account may have outlived its mailbox, so it does not count as a member of that domain
  */
-public record User(String subject, String email, String name, List<String> groups) {
+public record User(String subject, String email, String name, List<String> groups, boolean isPrivate) {
+    /** The header that marks the requests of a private account. A client that forges it only loses access. */
+    public static final String PRIVATE_HEADER = "x-scrimp-private-account";
+
+    private static final Pattern GOOGLE_ADDRESS = Pattern.compile(".*@(gmail|googlemail)\\.com");
 
     /** The allowed format of the {@code sub} claim (OpenID Connect Core, 2). */
     private static final Pattern SUBJECT = Pattern.compile("[!-~][ -~]{0,254}");
@@ -35,6 +43,10 @@ public record User(String subject, String email, String name, List<String> group
 
     public User {
         groups = List.copyOf(groups);
+    }
+
+    public User(String subject, String email, String name, List<String> groups) {
+        this(subject, email, name, groups, false);
     }
 
     /** Returns whether the ID token has all required claims, so that no userinfo request is needed. */
@@ -65,11 +77,23 @@ public record User(String subject, String email, String name, List<String> group
         if (name.length() > MAX_NAME_CHARS) {
             log.warn("the name of the user {} is shortened to {} characters", subject, MAX_NAME_CHARS);
         }
+        String email = verifiedAddress(token.has("email_verified") && token.has("email") ? token : info);
         return new User(
                 subject,
-                verifiedAddress(token.has("email_verified") && token.has("email") ? token : info),
+                email,
                 name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)).strip(),
-                groups);
+                groups,
+                isPrivate(token, email));
+    }
+
+    /**
+     * Google vouches only for its own addresses, and for accounts with the claim {@code hd}, which an organization
+     * manages. An organization may have several domains, so the claim need not match the address.
+     */
+    private static boolean isPrivate(JsonNode token, String email) {
+        return LoginConfig.Oidc.isGoogle(URI.create(token.path("iss").asText()))
+                && token.path("hd").asText("").isEmpty()
+                && !GOOGLE_ADDRESS.matcher(email).matches();
     }
 
     /**
@@ -112,7 +136,7 @@ public record User(String subject, String email, String name, List<String> group
 
     boolean fitsAddress(AuthSpec rule) {
         for (String wanted : rule.emails()) {
-            if (AuthSpec.coversEmail(wanted, email)) {
+            if (AuthSpec.coversEmail(wanted, email, isPrivate)) {
                 return true;
             }
         }
