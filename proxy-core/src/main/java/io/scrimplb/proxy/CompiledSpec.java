@@ -235,7 +235,7 @@ final class CompiledSpec {
     /** Compiles the trusted networks and identity headers of a spec. An invalid network is reported and ignored. */
     static ProxyTrust trust(ProxySpec spec, List<SpecProblem> problems) {
         List<String> singleAddresses = spec.trustedProxies().stream()
-                .filter(network -> !network.contains("/") || network.endsWith(network.contains(":") ? "/128" : "/32"))
+                .filter(NetworkSet::isSingleAddress)
                 .toList();
         return new ProxyTrust(
                 validNetworks(spec.trustedProxies(), problems),

@@ -226,6 +226,7 @@ public final class ProxyEngine implements ProxyServer {
             // that got in.
             bannedConnections.disconnect();
         }
+        reviewAccess();
         rates().use(next.rateLimits());
         next.retireRemoved();
         next.wakeWaiting();
@@ -365,6 +366,14 @@ public final class ProxyEngine implements ProxyServer {
         bannedConnections.disconnect();
     }
 
+    /**
+     * Ends, within a sweep, the running requests and sessions that would no longer be admitted. Every new spec does so by
+     * itself. Call this when a filter has changed its mind without one, for example after a logout.
+     */
+    public void reviewAccess() {
+        context.countAccessChange();
+    }
+
     /** Returns the rate limit counters, so that they can be shared with other load balancers. */
     public ClientRates rates() {
         return compiled.rates();
@@ -411,6 +420,11 @@ public final class ProxyEngine implements ProxyServer {
             }
         });
         return found;
+    }
+
+    /** Returns the private peers that are not trusted proxies, and whose visitors have recently failed an address rule. */
+    public List<InetAddress> untrustedProxies() {
+        return context.untrustedProxies().recent(context.snapshot().trusted(), loops.nanoTime());
     }
 
     /** Returns the tunnels through which backends are reached. */

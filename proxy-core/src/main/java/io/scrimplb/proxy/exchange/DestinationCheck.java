@@ -75,6 +75,9 @@ final class DestinationCheck {
 
     private final Siblings.Found siblingsOfUrl;
 
+    /** The percent-encoded paths that the endpoint has said it will serve. */
+    private List<String> answeredPaths = List.of();
+
     private int passed;
 
     private DestinationCheck(
@@ -200,6 +203,10 @@ final class DestinationCheck {
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
+    }
+
+    List<String> answeredPaths() {
+        return answeredPaths;
     }
 
     /** Returns the next filter to run, or null if the request has passed them all. */
@@ -329,6 +336,7 @@ final class DestinationCheck {
                 // access filters of other applications on that server.
                 add(protection.of(RequestPath.of(forwarded)));
             }
+            answeredPaths = paths;
             paths.forEach(path -> add(protection.of(RequestPath.of(path))));
             siblingsByPath.putAll(protection.siblingsByPath());
             return null;

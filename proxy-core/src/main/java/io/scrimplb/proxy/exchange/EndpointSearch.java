@@ -5,6 +5,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
@@ -26,6 +27,7 @@ import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -260,7 +262,7 @@ public final class EndpointSearch {
      * @param latest the result of {@link RoutedUrl#follow}
      */
     @Nullable
-    LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
+    LocalReply reasonToStopWaiting(@Nullable Upstream latest, Supplier<ClientChain> from) {
         if (latest != null && attempt.hasWaitedForWithdrawal(latest)) {
             return lastFailure;
         }
@@ -272,9 +274,7 @@ public final class EndpointSearch {
         }
         // Check for maintenance mode again, because it may have been enabled while the request was waiting.
         FilterChain filters = latest.filters();
-        return filters == null || filters == upstream().filters()
-                ? null
-                : filters.maintenanceReply(accounting.clientAddress());
+        return filters == null || filters == upstream().filters() ? null : filters.maintenanceReply(from.get());
     }
 
     /**

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.BodyStart;
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
@@ -77,6 +78,7 @@ public final class Exchange {
     private final ExchangeProgress progress;
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
+    private final AccessReview review;
 
     private @Nullable ClientStream client;
     private @Nullable Snapshot snapshot;
@@ -125,6 +127,7 @@ public final class Exchange {
         this.pool = pool;
         this.resources = pool.resources;
         this.accounting = new ExchangeRecord(resources);
+        this.review = new AccessReview(resources.context(), facts, url);
         this.search = new EndpointSearch(resources, request, accounting);
         this.progress = new ExchangeProgress(search.attempt());
     }
@@ -139,6 +142,7 @@ public final class Exchange {
      */
     public void begin(ClientStream from, RequestHead head, ByteBuf in, long startNanos) {
         client = from;
+        review.begin(now());
         useLatestSnapshot();
         endpoint = null;
         facts.take(head, resources.requestIds());
@@ -472,12 +476,19 @@ public final class Exchange {
 
     private void recheckQueued() {
         Upstream latest = latestUpstream();
-        LocalReply failure = search.reasonToStopWaiting(latest);
+        LocalReply failure = search.reasonToStopWaiting(latest, this::clientChain);
         if (failure != null) {
             reply(failure);
         } else if (latest != null && search.takeTurn(latest)) {
             tryNextEndpoint();
         }
+    }
+
+    private ClientChain clientChain() {
+        InetAddress address = accounting.clientAddress();
+        return client() instanceof SubrequestStream
+                ? ClientChain.of(address)
+                : new ClientChain(address, snapshot().visitors(client().listener(), address, url.head()), proxy -> {});
     }
 
     private void use(Endpoint chosen) {
@@ -769,7 +780,8 @@ public final class Exchange {
         request.drop();
         endpoint = null;
         ClientStream from = client();
-        UpgradedExchange upgrade = new UpgradedExchange(from, search.attempt(), accounting);
+        UpgradedExchange upgrade =
+                new UpgradedExchange(from, search.upstream().name(), search.attempt(), accounting, review);
         from.upgraded(head, upgrade, connection, afterHead, deadlines().tunnelIdle());
         return null;
     }
@@ -885,7 +897,7 @@ public final class Exchange {
             return;
         }
         search.attempt().updateAge(nowNanos);
-        if (resendIfUnresponsive(from)) {
+        if (endIfRevoked(nowNanos) || resendIfUnresponsive(from)) {
             return;
         }
         if (isContinueDue(nowNanos)) {
@@ -896,6 +908,26 @@ public final class Exchange {
         if (overdue != null) {
             fail(overdue);
         }
+    }
+
+    /** Ends the request if its client would no longer be admitted, and returns whether it did. */
+    private boolean endIfRevoked(long nowNanos) {
+        ClientStream to = client();
+        LocalReply refusal = to instanceof SubrequestStream
+                ? null
+                : review.refusal(to, search.upstream().name(), nowNanos);
+        if (refusal == null) {
+            return false;
+        }
+        dropEndpoint();
+        search.attempt().end(Outcome.ABANDONED);
+        if (progress.responseStarted()) {
+            end(ErrorCause.NOT_ALLOWED);
+            to.cut(true);
+        } else {
+            reply(refusal);
+        }
+        return true;
     }
 
     /**

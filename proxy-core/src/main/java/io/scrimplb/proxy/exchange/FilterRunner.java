@@ -11,6 +11,7 @@ import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.Ascii;
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,7 @@ final class FilterRunner extends FilteredRequest {
     private final ExchangeResources resources;
     private final Loop loop;
     private final Supplier<Snapshot> latestSnapshot;
+    private final Consumer<InetAddress> reportUntrusted;
     private final RequestRouter router = new RequestRouter();
     private final AltSvc altSvc = new AltSvc();
 
@@ -68,10 +71,14 @@ final class FilterRunner extends FilteredRequest {
     private @Nullable LocalReply reply;
     private @Nullable HeldRequest held;
 
+    /** Null until a filter asks for it. */
+    private @Nullable ClientChain clientChain;
+
     FilterRunner(ExchangeResources resources) {
         this.resources = resources;
         this.loop = resources.loop();
         this.latestSnapshot = () -> resources.context().snapshot();
+        this.reportUntrusted = proxy -> resources.context().untrustedProxies().record(proxy, loop.now());
     }
 
     /** Sets the request for {@link #begin} or {@link #resume}. */
@@ -88,6 +95,7 @@ final class FilterRunner extends FilteredRequest {
         head = parsed;
         facts = known;
         trusted = trustedPeer;
+        clientChain = null;
         route = null;
         reply = null;
         held = null;
@@ -100,6 +108,7 @@ final class FilterRunner extends FilteredRequest {
      */
     void clear() {
         forwarded = null;
+        clientChain = null;
         stream = null;
         snapshot = null;
         head = null;
@@ -194,8 +203,21 @@ final class FilterRunner extends FilteredRequest {
         }
         if (passed) {
             known.location.remember(head(), isHttps(), known.rewritten);
+            passVisitorsOn();
         }
         return passed && reply == null;
+    }
+
+    /** Tells a child load balancer about the client's visitors, and keeps that header from applications. */
+    private void passVisitorsOn() {
+        Upstream to = upstream();
+        boolean mayBeChild = to != null && to.hasUnknownSubstitutes();
+        if ((mayBeChild || fromParent()) && clientChain().hasVisitors()) {
+            editRequest(
+                    mayBeChild
+                            ? HeaderEdit.set(ClientChain.HEADER, clientChain().headerValue())
+                            : HeaderEdit.remove(ClientChain.HEADER));
+        }
     }
 
     /** Returns the request if it is suspended, and null otherwise. */
@@ -385,6 +407,16 @@ final class FilterRunner extends FilteredRequest {
     }
 
     @Override
+    public ClientChain clientChain() {
+        if (clientChain == null) {
+            InetAddress client = client();
+            clientChain =
+                    new ClientChain(client, snapshot().visitors(stream().listener(), client, head()), reportUntrusted);
+        }
+        return clientChain;
+    }
+
+    @Override
     public boolean trusted() {
         return trusted;
     }
@@ -498,6 +530,11 @@ final class FilterRunner extends FilteredRequest {
     }
 
     @Override
+    public void addProof(Object proof) {
+        facts().proofs.add(proof);
+    }
+
+    @Override
     public void limitBody(long bytes) {
         RequestFacts known = facts();
         known.maxBodyBytes = Math.min(known.maxBodyBytes, bytes);
@@ -521,8 +558,9 @@ final class FilterRunner extends FilteredRequest {
     @Override
     public void ask(Subrequest subrequest, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         CompletableFuture<LocalReply> answer = new CompletableFuture<>();
-        var asking = new SubrequestStream(
-                subrequest, askedMethod, stream(), client(), facts().requestId(), answer::complete);
+        InetAddress client = askedMethod == null ? clientChain().addressForService() : client();
+        var asking =
+                new SubrequestStream(subrequest, askedMethod, stream(), client, facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
         waiting.setSubrequest(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));

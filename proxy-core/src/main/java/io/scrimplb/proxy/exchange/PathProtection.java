@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.filter.ConditionResults;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.Refusal;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
@@ -63,7 +64,7 @@ final class PathProtection {
     /** Returns the access filters that siblings have for a path, or a refusal if the path is ambiguous. */
     List<RequestFilter> filtersOf(Siblings.Found others, RequestPath path) {
         if (others.ambiguous()) {
-            return List.of(refused -> RequestPath.AMBIGUOUS);
+            return List.of(Refusal.AMBIGUOUS_PATH);
         }
         List<RequestFilter> found = new ArrayList<>();
         others.chains().forEach(sibling -> sibling.addAccessProtection(results, path, found));

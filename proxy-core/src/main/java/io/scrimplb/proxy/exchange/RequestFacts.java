@@ -17,6 +17,7 @@ import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,9 @@ public final class RequestFacts {
 
     /** The user whom a filter has authenticated, or null. */
     ScriptContext.@Nullable User user;
+
+    /** See {@link io.scrimplb.proxy.filter.FilteredRequest#addProof}. */
+    final List<Object> proofs = new ArrayList<>(0);
 
     /** The steps to run after the last filter, or null for none. */
     @Nullable
@@ -180,6 +184,7 @@ public final class RequestFacts {
         }
         location.clear();
         lastSteps = null;
+        proofs.clear();
         responder = null;
         user = null;
         errorPages = null;

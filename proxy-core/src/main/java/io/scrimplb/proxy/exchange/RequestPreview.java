@@ -11,6 +11,7 @@ import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.SuspendedRequest;
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.IdentityHeaders.Sender;
@@ -191,6 +192,12 @@ public final class RequestPreview extends FilteredRequest {
     @Override
     public InetAddress client() {
         return ForwardedClient.of(head, trusted, peer);
+    }
+
+    @Override
+    public ClientChain clientChain() {
+        InetAddress client = client();
+        return new ClientChain(client, snapshot.visitors(listener, client, head), proxy -> {});
     }
 
     @Override

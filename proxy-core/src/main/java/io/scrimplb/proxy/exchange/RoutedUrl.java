@@ -1,19 +1,18 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.http.KeptHead;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.upstream.Upstream;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The host and path by which a request was routed, kept for the case that it has to wait for an endpoint.
+ * The request as it was routed, kept for the case that it has to wait for an endpoint, or that its access is reviewed.
  *
  * <p>A waiting request may use the endpoints of a newer snapshot only if that snapshot would route it to the same
  * application, and demand no further check. The application's name is not enough, because any backend can take it.
@@ -21,18 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Instances are reused, so that other requests cost no allocation. Confined to one event loop.
  */
 final class RoutedUrl {
-    /** The size of the buffer that is reused. URLs are seldom longer. */
-    private static final int KEPT_BYTES = 256;
-
-    private static final byte[] EMPTY = {};
-
     private final RequestFacts facts;
 
-    /** The authority, followed by the path. */
-    private byte[] bytes = EMPTY;
-
-    private int authorityLength;
-    private int length;
+    private final KeptHead head = new KeptHead();
 
     /** Null if the request was not routed, like the question to a login service. */
     private @Nullable ListenerHandle listener;
@@ -53,13 +43,7 @@ final class RoutedUrl {
         routedIn = snapshot;
         judged = snapshot;
         holds = true;
-        authorityLength = head.authorityEnd - head.authorityStart;
-        length = authorityLength + (head.hasPath() ? head.pathEnd - head.pathStart : 0);
-        if (bytes.length < length) {
-            bytes = new byte[Math.max(length, KEPT_BYTES)];
-        }
-        System.arraycopy(head.bytes, head.authorityStart, bytes, 0, authorityLength);
-        System.arraycopy(head.bytes, head.pathStart, bytes, authorityLength, length - authorityLength);
+        this.head.take(head);
     }
 
     /** Returns the application as a snapshot has it, or null if the request must not go there. */
@@ -75,10 +59,7 @@ final class RoutedUrl {
         if (latest != judged) {
             judged = latest;
             RequestHead head = head();
-            holds = head != null
-                    && (listener.forParents()
-                            ? holdsForParent(head, now, latest)
-                            : holdsAt(listener, head, now, latest));
+            holds = listener.forParents() ? holdsForParent(head, now, latest) : holdsAt(listener, head, now, latest);
         }
         return holds ? now : null;
     }
@@ -110,27 +91,19 @@ final class RoutedUrl {
         return passed.holdsFor(route, routes, head, rewritten != null || facts.fromParent);
     }
 
-    /** Returns a request for the URL, or null if it cannot be parsed. HTTP/1.0 allows it to have no host. */
-    private @Nullable RequestHead head() {
-        String url = new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
-        String path = length == authorityLength ? "/" : url.substring(authorityLength);
-        String host = authorityLength == 0 ? "" : "Host: " + url.substring(0, authorityLength) + "\r\n";
-        byte[] text = ("GET " + path + " HTTP/1.0\r\n" + host + "\r\n").getBytes(StandardCharsets.ISO_8859_1);
-        RequestHead head = new RequestHead();
-        return head.parse(text, text.length, new LimitSpec(text.length, 1, 1)) == null ? head : null;
+    /** Returns a new copy of the request as the client sent it. */
+    RequestHead head() {
+        return head.parse();
     }
 
-    /** Returns the heap used by a URL that does not fit the reused buffer. */
     int keptBytes() {
-        return bytes.length > KEPT_BYTES ? bytes.length : 0;
+        return head.heapBytes();
     }
 
     void clear() {
         listener = null;
         routedIn = null;
         judged = null;
-        if (bytes.length > KEPT_BYTES) {
-            bytes = EMPTY;
-        }
+        head.clear();
     }
 }

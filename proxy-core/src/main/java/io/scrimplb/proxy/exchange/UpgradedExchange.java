@@ -17,9 +17,14 @@ final class UpgradedExchange implements ByteRelay.Events {
     private final ClientStream client;
     private final Attempt attempt;
     private final ExchangeRecord accounting;
+    private final String application;
+    private final AccessReview review;
 
     /** Takes ownership of {@code attempt} and {@code accounting}, and ends both when the upgraded connection closes. */
-    UpgradedExchange(ClientStream client, Attempt attempt, ExchangeRecord accounting) {
+    UpgradedExchange(
+            ClientStream client, String application, Attempt attempt, ExchangeRecord accounting, AccessReview review) {
+        this.application = application;
+        this.review = review;
         this.client = client;
         this.attempt = attempt;
         this.accounting = accounting;
@@ -68,7 +73,12 @@ final class UpgradedExchange implements ByteRelay.Events {
     }
 
     @Override
+    public boolean isRevoked(long nowNanos) {
+        return review.refusal(client, application, nowNanos) != null;
+    }
+
+    @Override
     public long keptBytes() {
-        return Footprint.EXCHANGE + accounting.keptBytes();
+        return Footprint.EXCHANGE + accounting.keptBytes() + review.keptBytes();
     }
 }

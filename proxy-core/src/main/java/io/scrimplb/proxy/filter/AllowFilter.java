@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
@@ -56,7 +57,7 @@ public final class AllowFilter implements RequestFilter {
         }
     }
 
-    private final NetworkSet networks;
+    private final ClientNetworks networks;
     private final List<ExternalList> lists;
     private final boolean lacksLists;
     private final boolean allows;
@@ -73,7 +74,7 @@ public final class AllowFilter implements RequestFilter {
         List<String> external = ClientListSpec.externalLists(spec);
         List<String> literal = new ArrayList<>(spec.networks());
         literal.removeAll(external);
-        this.networks = NetworkSet.parse(literal);
+        this.networks = new ClientNetworks(literal);
         this.lists = List.copyOf(lists);
         this.lacksLists = lists.size() < external.size();
         this.allows = spec instanceof AllowSpec;
@@ -86,9 +87,10 @@ public final class AllowFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        ExternalList awaited = awaitedList(request.client());
+        ClientChain chain = request.clientChain();
+        ExternalList awaited = awaitedList(chain);
         if (awaited == null) {
-            return replyTo(request.client());
+            return replyTo(chain);
         }
         awaited.addWaiter(new Waiter(request, awaited));
         return null;
@@ -96,7 +98,16 @@ public final class AllowFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        return replyTo(request.client());
+        return replyTo(request.clientChain());
+    }
+
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        if (awaitedList(request.clientChain()) == null) {
+            return preview(request);
+        }
+        var unused = request.suspend(() -> {});
+        return null;
     }
 
     /** Suspends a request, and applies the filter again when the wait for a list has ended. */
@@ -115,13 +126,33 @@ public final class AllowFilter implements RequestFilter {
 
     /** Returns a list for which the client has to wait, or null if its access can be decided now. */
     @Nullable
-    ExternalList awaitedList(InetAddress client) {
+    ExternalList awaitedList(ClientChain chain) {
         for (int i = 0; i < lists.size(); i++) {
-            if (lists.get(i).isAwaited() && LIST_UNAVAILABLE.equals(replyTo(client))) {
+            if (lists.get(i).isAwaited() && isUndecided(chain)) {
                 return lists.get(i);
             }
         }
         return null;
+    }
+
+    private boolean isUndecided(ClientChain chain) {
+        return LIST_UNAVAILABLE.equals(replyTo(chain.client()))
+                || chain.visitors().stream().anyMatch(visitor -> LIST_UNAVAILABLE.equals(replyTo(visitor)));
+    }
+
+    private @Nullable LocalReply replyTo(ClientChain chain) {
+        LocalReply own = replyTo(chain.client());
+        if (own != null || !chain.hasVisitors()) {
+            return own;
+        }
+        return chain.visitorsPass(this::admits, namesExactly(chain.client())) ? null : REFUSAL;
+    }
+
+    private boolean namesExactly(InetAddress client) {
+        return networks.namesExactly(client)
+                || lists.stream()
+                        .map(ExternalList::networks)
+                        .anyMatch(list -> list != null && list.containsAlone(client));
     }
 
     boolean admits(InetAddress client) {

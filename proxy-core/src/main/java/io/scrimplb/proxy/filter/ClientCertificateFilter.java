@@ -80,4 +80,14 @@ final class ClientCertificateFilter implements RequestFilter {
         request.explain(() -> "allows only clients with a trusted certificate");
         return request.secure() ? null : CLEAR_TEXT;
     }
+
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        ClientCertificate shown = request.clientCertificate();
+        if (shown == null || !shown.isFor(request.head().host()) || !shown.isPresent()) {
+            return MISSING;
+        }
+        long startMillis = System.currentTimeMillis() - request.age().toMillis();
+        return shown.isTrustedBy(trust, startMillis) ? null : UNTRUSTED;
+    }
 }

@@ -22,6 +22,11 @@ public record ClosedFilter(String message) implements RequestFilter {
     }
 
     @Override
+    public boolean appliesToConnections() {
+        return true;
+    }
+
+    @Override
     public LocalReply apply(FilteredRequest request) {
         return new LocalReply(503, ErrorCause.CLOSED, message, 0);
     }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.filter;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.scrimplb.proxy.http.Ascii;
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HeaderLines;
@@ -10,7 +11,6 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.PathPrefix;
-import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,11 @@ final class ConditionMatcher {
     private final List<String> suffixes;
 
     private final int shortestSuffix;
-    private final NetworkSet clients;
+    /** Null if the condition matches all clients. */
+    private final @Nullable ClientNetworks clients;
+
+    /** Whether a match restricts the client, so that one address of its {@link ClientChain} is enough. */
+    private final boolean restricts;
 
     private final Reading reading;
     private final boolean lenient;
@@ -68,8 +72,9 @@ final class ConditionMatcher {
     }
 
     /** @throws IllegalArgumentException if a path or a network is not valid */
-    ConditionMatcher(Condition condition, Reading reading) {
+    ConditionMatcher(Condition condition, Reading reading, boolean restricts) {
         this.condition = condition;
+        this.restricts = restricts;
         this.reading = reading;
         this.lenient = reading == Reading.BROAD;
         prefixes = List.copyOf(condition.paths().stream()
@@ -90,7 +95,7 @@ final class ConditionMatcher {
             }
         }
         substrings = Map.copyOf(searches);
-        clients = condition.clients().isEmpty() ? NetworkSet.ALL : NetworkSet.parse(condition.clients());
+        clients = condition.clients().isEmpty() ? null : new ClientNetworks(condition.clients());
     }
 
     private ConditionMatcher(ConditionMatcher model, List<String> prefixes, List<String> exactPaths) {
@@ -102,6 +107,7 @@ final class ConditionMatcher {
         this.suffixes = model.suffixes;
         this.shortestSuffix = model.shortestSuffix;
         this.clients = model.clients;
+        this.restricts = model.restricts;
         this.substrings = model.substrings;
     }
 
@@ -149,7 +155,7 @@ final class ConditionMatcher {
      * @param host the server name that the client asks for, or empty if there is none
      */
     boolean fitsConnection(InetAddress client, String host) {
-        return !condition.needsHttp() && fitsHost(host) && clients.contains(client);
+        return !condition.needsHttp() && fitsHost(host) && (clients == null || clients.contains(client));
     }
 
     /**
@@ -159,21 +165,21 @@ final class ConditionMatcher {
      * @return the name of the first setting that does not match, or null if all match
      */
     @Nullable
-    String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+    String mismatch(RequestHead head, ClientChain client, boolean trusted, RequestPath path) {
         String mismatch = mismatch(head, client, trusted);
         return mismatch != null || fitsSuffix(path) ? mismatch : "suffixes";
     }
 
     /** Returns the name of the first setting that does not match, ignoring all settings that concern the path. */
     @Nullable
-    String mismatch(RequestHead head, InetAddress client, boolean trusted) {
+    String mismatch(RequestHead head, ClientChain client, boolean trusted) {
         if (!condition.domains().isEmpty() && !fitsHost(head.host())) {
             return "domains";
         }
         if (!condition.methods().isEmpty() && !fitsMethod(head.text(0, head.methodEnd))) {
             return "methods";
         }
-        if (!clients.contains(client)) {
+        if (clients != null && !(restricts ? clients.containsAny(client) : clients.containsAll(client))) {
             return "clients";
         }
         for (Map.Entry<String, List<String>> header : condition.headers().entrySet()) {

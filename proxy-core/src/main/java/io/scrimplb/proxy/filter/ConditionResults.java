@@ -26,7 +26,7 @@ public final class ConditionResults {
     boolean matchesApartFromPath(ConditionMatcher condition) {
         Boolean result = matches.get(condition);
         if (result == null) {
-            result = condition.mismatch(request.head(), request.client(), request.trusted()) == null;
+            result = condition.mismatch(request.head(), request.clientChain(), request.trusted()) == null;
             matches.put(condition, result);
         }
         return result;

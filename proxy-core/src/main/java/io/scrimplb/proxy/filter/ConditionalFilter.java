@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
@@ -27,7 +28,7 @@ final class ConditionalFilter implements PathMatchingFilter {
      * Rejects a request with an ambiguous path. Used when the decision to run the filter would depend on how the
      * application interprets the path.
      */
-    private static final RequestFilter REFUSAL = request -> RequestPath.AMBIGUOUS;
+    private static final RequestFilter REFUSAL = Refusal.AMBIGUOUS_PATH;
 
     private final RequestFilter filter;
     private final boolean readsPath;
@@ -76,9 +77,11 @@ final class ConditionalFilter implements PathMatchingFilter {
         boolean protects = spec.protection() != Protection.NONE;
         this.written = new Rule(
                 new ConditionMatcher(
-                        spec.when(), protects ? ConditionMatcher.Reading.BROAD : ConditionMatcher.Reading.LITERAL),
+                        spec.when(),
+                        protects ? ConditionMatcher.Reading.BROAD : ConditionMatcher.Reading.LITERAL,
+                        spec.filter().protection() != Protection.NONE),
                 spec.unless().stream()
-                        .map(condition -> new ConditionMatcher(condition, ConditionMatcher.Reading.NARROW))
+                        .map(condition -> new ConditionMatcher(condition, ConditionMatcher.Reading.NARROW, false))
                         .toList());
         this.filter = filter;
         this.applies = new Verdict(filter, "its condition matches");
@@ -171,6 +174,12 @@ final class ConditionalFilter implements PathMatchingFilter {
     }
 
     @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        RequestFilter action = decidesAccess ? evaluate(request).action : null;
+        return action == null ? null : action.review(request);
+    }
+
+    @Override
     public void prepareResponse(FilteredRequest request) {
         if (isAppliedTo(request)) {
             filter.prepareResponse(request);
@@ -216,7 +225,7 @@ final class ConditionalFilter implements PathMatchingFilter {
      */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
-        return evaluate(head, client, false, head.path()).equals(applies) ? filter : null;
+        return evaluate(head, ClientChain.of(client), false, head.path()).equals(applies) ? filter : null;
     }
 
     /**
@@ -241,10 +250,10 @@ final class ConditionalFilter implements PathMatchingFilter {
 
     private Verdict evaluate(FilteredRequest request) {
         RequestHead head = request.head();
-        return evaluate(head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
+        return evaluate(head, request.clientChain(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
     }
 
-    private Verdict evaluate(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+    private Verdict evaluate(RequestHead head, ClientChain client, boolean trusted, RequestPath path) {
         String mismatch = written.when.mismatch(head, client, trusted, path);
         return mismatch != null
                 ? new Verdict(null, mismatch)

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -417,7 +418,7 @@ public final class FilterChain {
                     ? conditional.forConnection(client, name)
                     : candidate;
             if (filter instanceof AllowFilter allow) {
-                boolean skipped = skipAwaited && allow.awaitedList(client) != null;
+                boolean skipped = skipAwaited && allow.awaitedList(ClientChain.of(client)) != null;
                 if (!skipped && !allow.admits(client)) {
                     return false;
                 }
@@ -454,7 +455,7 @@ public final class FilterChain {
      * filter would be unsafe, because it might be an access check.
      */
     public static FilterChain refusing() {
-        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of(), false);
+        FilterChain chain = new FilterChain(List.of(new Refusal(LocalReply.BAD_FILTER)), List.of(), List.of(), false);
         chain.protection.add(LocalReply.BAD_FILTER);
         chain.accessProtection.add(chain.get(0));
         return chain;
@@ -564,7 +565,7 @@ public final class FilterChain {
     }
 
     /** Returns the maintenance reply for a client, or null if the client may use the application. */
-    public @Nullable LocalReply maintenanceReply(InetAddress client) {
+    public @Nullable LocalReply maintenanceReply(ClientChain client) {
         for (RequestFilter candidate : filters) {
             if (candidate instanceof MaintenanceFilter maintenance) {
                 return maintenance.replyTo(client);

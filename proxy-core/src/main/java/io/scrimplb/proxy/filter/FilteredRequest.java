@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
@@ -10,6 +11,7 @@ import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.tls.ClientCertificate;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,6 +34,9 @@ public abstract class FilteredRequest {
 
     /** Returns the client's address. Behind a trusted proxy, this is the address that the proxy reported. */
     public abstract InetAddress client();
+
+    /** Returns the addresses that a rule about the client has to test. */
+    public abstract ClientChain clientChain();
 
     /** Whether the request came over TLS. */
     public abstract boolean secure();
@@ -138,6 +143,22 @@ public abstract class FilteredRequest {
      * step must not suspend the request.
      */
     public void runAfterFilters(RequestFilter step) {}
+
+    /**
+     * Records what a filter has verified at some cost, such as a password, so that its {@link RequestFilter#review} need
+     * not do so again.
+     */
+    public void addProof(Object proof) {}
+
+    /** Returns whether a filter has recorded an equal proof. Only for {@link RequestFilter#review}. */
+    public boolean hasProof(Object proof) {
+        return false;
+    }
+
+    /** Returns how long a request under {@link RequestFilter#review} has been running. What has expired since then ends nothing. */
+    public Duration age() {
+        return Duration.ZERO;
+    }
 
     /** Asks for compression of the response, or forbids it. */
     public abstract void compress(CompressSpec spec);

@@ -1,10 +1,9 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.address.NetworkSet;
-import java.net.InetAddress;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +17,12 @@ final class MaintenanceFilter implements RequestFilter {
 
     private final String message;
     private final long endMillis;
-    private final NetworkSet allowed;
+    private final ClientNetworks allowed;
 
     MaintenanceFilter(MaintenanceSpec spec) {
         message = spec.message().isBlank() ? USUAL_MESSAGE : spec.message();
         endMillis = spec.until().map(MaintenanceFilter::millis).orElse(Long.MAX_VALUE);
-        allowed = NetworkSet.parse(spec.allowed());
+        allowed = new ClientNetworks(spec.allowed());
     }
 
     /** Returns whether a reply contains a custom maintenance message from the operator. */
@@ -46,14 +45,14 @@ final class MaintenanceFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        return replyTo(request.client());
+        return replyTo(request.clientChain());
     }
 
     /** Returns the maintenance reply, or null if the client may use the application now. */
     @Nullable
-    LocalReply replyTo(InetAddress client) {
+    LocalReply replyTo(ClientChain client) {
         long leftMillis = endMillis - System.currentTimeMillis();
-        if (leftMillis <= 0 || allowed.contains(client)) {
+        if (leftMillis <= 0 || allowed.containsAll(client)) {
             return null;
         }
         long seconds = endMillis == Long.MAX_VALUE

@@ -39,6 +39,15 @@ public interface RequestFilter extends FilterSpec {
     }
 
     /**
+     * Returns why a request that is already running would no longer be admitted, or null if it may go on. Called on the
+     * request's event loop after any change of access, also if this filter has never seen the request. It must have no side
+     * effects. A filter that cannot tell yet {@linkplain FilteredRequest#suspend suspends} the request, and is asked again.
+     */
+    default @Nullable LocalReply review(FilteredRequest request) {
+        return protection() == Protection.ACCESS ? preview(request) : null;
+    }
+
+    /**
      * Validates the filter's settings when a spec is applied. If a filter is invalid, all requests to its application
      * fail with 503.
      *

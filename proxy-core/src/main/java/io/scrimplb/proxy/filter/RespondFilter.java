@@ -21,9 +21,11 @@ final class RespondFilter implements RequestFilter {
             new LocalReply(403, ErrorCause.NOT_ALLOWED, "this page is only for users who have logged in", 0);
 
     private final LocalReply reply;
+    private final boolean refuses;
     private final @Nullable ValueTemplate location;
 
     RespondFilter(RespondSpec spec) {
+        refuses = spec.protection() == Protection.ACCESS;
         reply = spec.body().isEmpty()
                 ? LocalReply.of(spec.status())
                 : LocalReply.of(spec.status(), spec.type(), spec.body());
@@ -53,5 +55,10 @@ final class RespondFilter implements RequestFilter {
         }
         String target = location.expand(head, request.client(), user, MAX_LOCATION_CHARS);
         return target == null ? LocalReply.TARGET_TOO_LONG : reply.withHeader("Location", target);
+    }
+
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        return refuses ? apply(request) : null;
     }
 }

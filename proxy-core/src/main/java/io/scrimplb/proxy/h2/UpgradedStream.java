@@ -144,7 +144,9 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
 
     void sweep(long nowNanos) {
         account.updateUsage(nowNanos);
-        if (nowNanos - activeNanos > idleNanos) {
+        if (account.isRevoked(nowNanos)) {
+            cancel(ByteRelay.Ending.REVOKED);
+        } else if (nowNanos - activeNanos > idleNanos) {
             cancel(ByteRelay.Ending.IDLE);
         }
     }

@@ -5,6 +5,7 @@ import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the client of a request that came through trusted proxies. */
@@ -13,7 +14,7 @@ public final class ForwardedClient {
      * The client address to use if the forwarded address cannot be parsed. Falling back to the trusted proxy's own
      * address would give the client that proxy's privileges.
      */
-    private static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
+    static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
 
     /**
      * The address that represents Cloudflare Workers in {@code X-Forwarded-For}. Anyone can run a Worker and forge that
@@ -92,6 +93,12 @@ public final class ForwardedClient {
             }
         }
         return client;
+    }
+
+    /** Parses one entry of a header that names a client. Returns 0.0.0.0 if it is invalid. */
+    static InetAddress parse(String entry) {
+        byte[] bytes = entry.strip().getBytes(StandardCharsets.ISO_8859_1);
+        return Objects.requireNonNullElse(entry(bytes, 0, bytes.length), UNKNOWN);
     }
 
     /** Parses an address that may be quoted and may have a port. Returns null if it is invalid. */

@@ -29,8 +29,8 @@ public final class IdentityHeaders {
         PARENT,
 
         /**
-         * A proxy that the operator trusts to authenticate users. It may send every identity header except the internal
-         * {@link LocalContent#FILE_HEADER} and {@link ScriptContext#HEADER}.
+         * A proxy that the operator trusts to authenticate users. It may send every identity header except the
+         * {@linkplain #isInternal internal} ones.
          */
         IDENTITY_PROXY
     }
@@ -96,6 +96,7 @@ public final class IdentityHeaders {
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,
             ScriptContext.HEADER,
+            ClientChain.HEADER,
             "X-Original-URL",
             "X-Original-URI",
             "X-Original-Path",
@@ -175,6 +176,8 @@ public final class IdentityHeaders {
 
     /** Returns whether a header is used only between load balancers and their file servers. */
     public static boolean isInternal(String name) {
-        return name.equalsIgnoreCase(LocalContent.FILE_HEADER) || name.equalsIgnoreCase(ScriptContext.HEADER);
+        return name.equalsIgnoreCase(LocalContent.FILE_HEADER)
+                || name.equalsIgnoreCase(ScriptContext.HEADER)
+                || name.equalsIgnoreCase(ClientChain.HEADER);
     }
 }

@@ -90,6 +90,9 @@ public final class RequestHead {
     /** Whether the request has a {@code CDN-Loop} header, meaning that it has already been through a proxy. */
     public boolean passedOthers;
 
+    /** Whether the request may have a header in which a proxy names its client. */
+    boolean namesClient;
+
     /**
      * Whether the request arrived over HTTP/2 or HTTP/3, where the end of the stream marks the end of the body. Set
      * after {@link #parse}.
@@ -102,7 +105,8 @@ public final class RequestHead {
     /** Whether the HTTP/2 stream ended with the head, so that no body follows. Set after {@link #parse}. */
     public boolean endsStream;
 
-    private int length;
+    /** The length of the head, including the final empty line. */
+    int length;
 
     /** The canonical form of the host if the client sent an IPv6 address, otherwise null. */
     private byte @Nullable [] canonicalAddress;
@@ -246,6 +250,7 @@ public final class RequestHead {
         upgradeLine = -1;
         requestIdLine = -1;
         passedOthers = false;
+        namesClient = false;
         int hosts = 0;
         hostStart = 0;
         hostEnd = 0;
@@ -275,6 +280,10 @@ public final class RequestHead {
                 case HeaderField.ACCEPT -> acceptLine = i;
                 case HeaderField.AUTHORIZATION -> connectionLogin |= HeaderField.logsConnectionIn(bytes, from, to);
                 case HeaderField.CDN_LOOP -> passedOthers = true;
+                case HeaderField.X_FORWARDED_FOR,
+                        HeaderField.X_REAL_IP,
+                        HeaderField.CLIENT_ADDRESS,
+                        HeaderField.OTHER_FORWARDING -> namesClient = true;
                 case HeaderField.X_REQUEST_ID -> requestIdLine = requestIdLine == -1 ? i : -2;
                 default -> {}
             }

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -36,6 +37,8 @@ public final class ProxyContext {
     private final StripedCounters activity;
 
     private final EndpointTrials trials = new EndpointTrials();
+    private final UntrustedProxies untrustedProxies = new UntrustedProxies();
+    private final AtomicLong accessChanges = new AtomicLong();
     private volatile NetworkSet parents = NetworkSet.NONE;
     private volatile Predicate<InetAddress> relays = address -> false;
     private volatile boolean shuttingDown;
@@ -60,6 +63,18 @@ public final class ProxyContext {
         return snapshots.get();
     }
 
+    /**
+     * Returns a number that grows after anything that may have taken access away. Running requests and TCP sessions
+     * compare it at each sweep.
+     */
+    public long accessChanges() {
+        return accessChanges.get();
+    }
+
+    public void countAccessChange() {
+        accessChanges.incrementAndGet();
+    }
+
     /** Returns whether the routes may be out of date. While they are, new requests and TCP sessions have to wait. */
     public boolean routesExpired(long nowNanos) {
         return nowNanos - routesExpireNanos >= 0;
@@ -81,6 +96,10 @@ public final class ProxyContext {
 
     public BannedClients bans() {
         return bans;
+    }
+
+    public UntrustedProxies untrustedProxies() {
+        return untrustedProxies;
     }
 
     /** Returns the registry of endpoints that need background probes. */

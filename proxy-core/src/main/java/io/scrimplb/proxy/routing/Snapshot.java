@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -7,8 +8,10 @@ import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -235,6 +238,13 @@ public final class Snapshot {
      */
     public NetworkSet trusted(ListenerHandle listener) {
         return listener.forParents() ? NetworkSet.ALL : trusted();
+    }
+
+    /** Returns the {@linkplain ClientChain#visitors visitors} of a request's client. */
+    public List<InetAddress> visitors(ListenerHandle listener, InetAddress client, RequestHead head) {
+        return listener.forParents()
+                ? ClientChain.visitorsFromParent(head)
+                : ClientChain.visitorsOf(client, head, trusted());
     }
 
     /** Number of routes of all open listeners. */

@@ -33,14 +33,16 @@ import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Forwards a raw TCP connection. The session tries endpoints until it can connect to one, and buffers the client's data
- * meanwhile. It then hands both channels to a {@link ByteRelay}. Later routing changes don't affect the session.
+ * meanwhile. It then hands both channels to a {@link ByteRelay}. Later changes end the session only if they take its access away.
  */
 public final class TcpSession extends SweepableHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
@@ -62,6 +64,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private long connectNanos = -1;
     private long bytesIn;
     private long bytesOut;
+
+    /** The {@link ProxyContext#accessChanges} under which the client was last admitted. */
+    private long reviewedChanges;
 
     /** The pending attempts to connect to endpoints. */
     private final ConnectRace race = new ConnectRace();
@@ -145,6 +150,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         if (unrouted != null) {
             return;
         }
+        reviewedChanges = context.accessChanges();
         Snapshot snapshot = context.snapshot();
         Upstream to = lookUp.apply(snapshot);
         if (to == null) {
@@ -448,6 +454,28 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     @Override
     public void updateUsage(long nowNanos) {
         attempt.updateAge(nowNanos);
+    }
+
+    /** Asks the application that has the port or name now, and the session's own, which may have moved. */
+    @Override
+    public boolean isRevoked(long nowNanos) {
+        long changes = context.accessChanges();
+        if (changes == reviewedChanges || client == null || upstream == null) {
+            return false;
+        }
+        InetSocketAddress from = ClientAddresses.of(client).client();
+        if (from == null) {
+            return false;
+        }
+        Snapshot latest = context.snapshot();
+        List<Upstream> refusing = Stream.of(
+                        lookUp.apply(latest), latest.upstreams().get(upstream.name()))
+                .filter(to -> to != null && !to.admits(from.getAddress(), host))
+                .toList();
+        if (refusing.isEmpty()) {
+            reviewedChanges = changes;
+        }
+        return refusing.stream().anyMatch(to -> !to.awaitsList(from.getAddress(), host));
     }
 
     @Override

@@ -114,7 +114,8 @@ class ConditionTest {
         domains=WWW.a.test        | GET /                     |                  | 403
         domains=a.test,*.b.test   | GET /                     |                  | 200
         clients=127.0.0.0/8       | GET /                     |                  | 403
-        clients=10.0.0.0/8        | GET /                     | X-Forwarded-For: 10.0.0.1 | 200
+        clients=10.0.0.0/8        | GET /                     | X-Forwarded-For: 10.0.0.1 | 403
+        clients=10.0.0.0/8        | GET /                     | X-Forwarded-For: 192.0.2.1 | 200
         X-Kind=bot*               | GET /                     | x_kind: Bot/1    | 403
         X-Kind=bot*               | GET /                     | X-Kind: bot      | 403
         X-Kind=bot                | GET /                     | X-Kind: cat      | 200

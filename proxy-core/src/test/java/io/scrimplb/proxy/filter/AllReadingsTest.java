@@ -130,7 +130,8 @@ final class AllReadingsTest {
 
     private static ConditionMatcher matcher(String suffix, Reading reading) {
         List<String> none = List.of();
-        return new ConditionMatcher(new Condition(none, none, none, List.of(suffix), none, none, Map.of()), reading);
+        return new ConditionMatcher(
+                new Condition(none, none, none, List.of(suffix), none, none, Map.of()), reading, false);
     }
 
     /** An exact path also fits with a slash at its end, so a comparison sees two more bytes than the rule has. */

@@ -136,7 +136,7 @@ final class FilterChainTest {
             Condition condition = new Condition(none, none, none, words, none, none, Map.of());
             for (ConditionMatcher.Reading reading : ConditionMatcher.Reading.values()) {
                 boolean anyCase = reading == ConditionMatcher.Reading.BROAD;
-                assertThat(new ConditionMatcher(condition, reading).fitsSuffix(RequestPath.of(path)))
+                assertThat(new ConditionMatcher(condition, reading, false).fitsSuffix(RequestPath.of(path)))
                         .as("%s %s %s", reading, path, words)
                         .isEqualTo(words.stream()
                                 .anyMatch(word -> path.regionMatches(

@@ -40,7 +40,20 @@ public final class NetworkSet {
             return false;
         }
         byte[] bytes = address.getAddress();
-        return (bytes.length == 4 ? ipv4 : ipv6).contains(bytes);
+        return (bytes.length == 4 ? ipv4 : ipv6).find(bytes) >= 0;
+    }
+
+    /** Returns whether the set has the address as an entry of its own, and in no larger network. */
+    public boolean containsAlone(InetAddress address) {
+        byte[] bytes = address.getAddress();
+        Table table = bytes.length == 4 ? ipv4 : ipv6;
+        int row = table.find(bytes);
+        return row >= 0 && isSingleAddress(table.network(row));
+    }
+
+    /** Returns whether an entry for {@link #parse} stands for exactly one address. */
+    public static boolean isSingleAddress(String cidr) {
+        return !cidr.contains("/") || cidr.endsWith(cidr.contains(":") ? "/128" : "/32");
     }
 
     /** Returns the number of networks, not counting those that are part of another network in the set. */
@@ -134,21 +147,22 @@ public final class NetworkSet {
                     + (page(row)[end] & 0xff);
         }
 
-        boolean contains(byte[] address) {
+        /** Returns the row that contains an address, or -1. */
+        int find(byte[] address) {
             int low = 0;
             int high = rows - 1;
             while (low <= high) {
                 int middle = (low + high) >>> 1;
                 int position = locate(address, 0, middle);
                 if (position == 0) {
-                    return true;
+                    return middle;
                 } else if (position < 0) {
                     high = middle - 1;
                 } else {
                     low = middle + 1;
                 }
             }
-            return false;
+            return -1;
         }
 
         /** Sorts the rows by heapsort, and drops each network that is part of another. The rest cannot overlap. */

@@ -61,6 +61,11 @@ public final class ByteRelay extends AbstractSweepable {
             return false;
         }
 
+        /** Returns whether the client would no longer be admitted. Called periodically. */
+        default boolean isRevoked(long nowNanos) {
+            return false;
+        }
+
         /** Returns how many bytes of heap this object keeps alive while the relay is open. */
         default long keptBytes() {
             return 0;
@@ -79,7 +84,9 @@ public final class ByteRelay extends AbstractSweepable {
         IDLE(ErrorCause.TUNNEL_IDLE),
         /** The relay was closed to stay within the memory budget. */
         EVICTED(ErrorCause.MEMORY_LIMIT),
-        BANNED(ErrorCause.BANNED);
+        BANNED(ErrorCause.BANNED),
+        /** The client would no longer be admitted. */
+        REVOKED(ErrorCause.NOT_ALLOWED);
 
         private final @Nullable ErrorCause cause;
 
@@ -206,6 +213,9 @@ public final class ByteRelay extends AbstractSweepable {
         if (active) {
             active = false;
             watch.restart(nowNanos);
+        }
+        if (!ended() && events.isRevoked(nowNanos)) {
+            end(Ending.REVOKED);
         }
         if (!ended()) {
             events.updateUsage(nowNanos);

@@ -79,6 +79,7 @@ public final class AccessModule implements FeatureModule {
                 balancer.metrics(),
                 bans::countFailedLogin,
                 applyAgain,
+                proxy::reviewAccess,
                 AuthContext.SERVICE_TIMEOUT));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);

@@ -92,6 +92,18 @@ class UntrustedMessagesIT {
     }
 
     @Test
+    void theStatusSuggestsTrustingALocalProxy() throws Exception {
+        Site.Balancer balancer = start("\"filters\": [{\"allow\": \"private\"}]");
+        assertThat(arrived("")).contains("a.test");
+
+        assertThat(arrived("\r\nCF-Connecting-IP: 198.51.100.1")).contains("not allowed");
+
+        Waiting.until(
+                "the problem",
+                () -> balancer.admin().get("/api/v1/status").body().contains("add it to trusted-proxies"));
+    }
+
+    @Test
     void theOperatorCanTurnReuseOff() throws Exception {
         start("\"reuse-connections\": false");
 

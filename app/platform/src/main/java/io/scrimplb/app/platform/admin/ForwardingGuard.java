@@ -1,6 +1,8 @@
 package io.scrimplb.app.platform.admin;
 
 import io.netty.handler.codec.http.HttpHeaders;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HeaderField;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -11,9 +13,8 @@ import java.util.regex.Pattern;
  */
 final class ForwardingGuard {
 
-    /** The forwarding headers of RFC 7239, RFC 9110 7.6.3 and RFC 8586, and those commonly set by proxies and CDNs. */
-    private static final Set<String> HEADERS =
-            Set.of("forwarded", "via", "cdn-loop", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip");
+    /** The headers in which proxies name themselves (RFC 9110, 7.6.3 and RFC 8586). */
+    private static final Set<String> HEADERS = Set.of("via", "cdn-loop");
 
     /**
      * Matches Scrimp's entry in the {@code CDN-Loop} header. Load balancers add this entry to every request, and it
@@ -27,7 +28,7 @@ final class ForwardingGuard {
     static boolean isForwarded(HttpHeaders headers) {
         return headers.names().stream()
                 .map(name -> name.toLowerCase(Locale.ROOT))
-                .anyMatch(name -> HEADERS.contains(name) || name.startsWith("x-forwarded-"));
+                .anyMatch(name -> HEADERS.contains(name) || HeaderField.isForwarding(HeaderEdit.kind(name)));
     }
 
     /**

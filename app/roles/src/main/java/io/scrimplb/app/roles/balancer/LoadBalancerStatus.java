@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -21,6 +22,7 @@ import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -83,6 +85,9 @@ public final class LoadBalancerStatus implements Feature {
         context.addListener(moved);
         context.addCheck(problems::check);
         context.addProblems(() -> EndpointProblems.surplus(proxy));
+        context.addProblems(() -> proxy.untrustedProxies().stream()
+                .map(peer -> RoutingProblem.UNTRUSTED_PROXY.about(ClientAddresses.text(peer)))
+                .toList());
         context.addProblems(() -> listen.problem().isEmpty() || !usesDefaultPort()
                 ? List.of()
                 : List.of(listen.problem().get()));

@@ -159,6 +159,12 @@ public enum RoutingProblem implements ProblemCode {
                             + " must have no body, and the body of each request must be read. As a workaround,"
                             + " set 'reuse-connections: false' for the application.")
             .withCondition("surplus")),
+    UNTRUSTED_PROXY(warning(
+            "proxy",
+            "{name} seems to be a proxy, but is not trusted",
+            "Requests from {name} name other clients, for example in X-Forwarded-For. An address rule admits {name},"
+                    + " but did not admit such a client in the last hour.",
+            "If {name} is your proxy, add it to trusted-proxies, so that rules, bans and logs see only its clients.")),
     ERRORS_FROM_ENDPOINT(error(
                     Subject.APPLICATION,
                     "Requests to {name} fail",

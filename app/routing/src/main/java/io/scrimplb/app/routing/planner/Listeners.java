@@ -53,7 +53,8 @@ final class Listeners {
             UpstreamSpec.local("scrimp:closed-server", ClosedFilter.DEFINITION_GONE, new SharedServer());
     private static final UpstreamSpec CLOSED_TLS = new UpstreamSpec(
                     "scrimp:closed-tls", BalancePolicy.ROUND_ROBIN, List.of(), ConnectionSpec.of(EndpointProtocol.RAW))
-            .with(QueueSpec.DEFAULT.withoutWaiting());
+            .with(QueueSpec.DEFAULT.withoutWaiting())
+            .with(ClosedFilter.DEFINITION_GONE);
 
     private static final FilterSpec UNKNOWN_PROTECTION =
             new ClosedFilter("this load balancer does not have all settings of its cluster");

@@ -21,6 +21,7 @@ import java.util.function.Supplier;
  *     block
  * @param bindAgain schedules an update of the proxy's spec, for example after the address of an auth service has
  *     changed; may be called from any thread
+ * @param reviewAccess makes the proxy check its running requests again; may be called from any thread
  * @param serviceTimeout the time limit for one request to an auth service or an identity provider
  */
 public record AuthContext(
@@ -30,6 +31,7 @@ public record AuthContext(
         Metrics metrics,
         Consumer<InetAddress> failedLogin,
         Runnable bindAgain,
+        Runnable reviewAccess,
         Duration serviceTimeout) {
     /** The usual {@code serviceTimeout}. It leaves an auth service enough time to refresh a token at its provider. */
     public static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(10);

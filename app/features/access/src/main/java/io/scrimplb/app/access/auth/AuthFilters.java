@@ -49,6 +49,7 @@ public final class AuthFilters implements AutoCloseable {
         }
         if (logouts == null) {
             logouts = context.openLogouts().get();
+            logouts.onChange(context.reviewAccess());
         }
         return new OidcLogin(config, (LoginConfig.Oidc) config.kind(), context, logouts);
     }

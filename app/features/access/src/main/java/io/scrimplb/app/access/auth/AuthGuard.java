@@ -71,6 +71,12 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         return null;
     }
 
+    /** This filter refuses nobody. */
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        return null;
+    }
+
     private @Nullable Answering answering(FilteredRequest request) {
         if (answering.isEmpty()) {
             return null;

@@ -125,6 +125,12 @@ final class ForwardLogin implements Login {
         return null;
     }
 
+    /** The service is not asked again, so a request goes on only if this service has admitted it. */
+    @Override
+    public boolean stillAdmits(AuthSpec rule, FilteredRequest request) {
+        return request.hasProof(service.url());
+    }
+
     private void ended(long client) {
         inFlight.decrementAndGet();
         ofClient.computeIfPresent(client, (same, count) -> count == 1 ? null : count - 1);
@@ -139,6 +145,7 @@ final class ForwardLogin implements Login {
                 .filter(header -> header.is(SET_COOKIE))
                 .toList();
         if (answer.status() < 300) {
+            request.addProof(service.url());
             identify(answer.headers(), request);
             forwardCookies(cookies, request);
             return null;

@@ -33,6 +33,11 @@ public interface Login extends AutoCloseable {
     @Nullable
     LocalReply check(AuthSpec rule, FilteredRequest request);
 
+    /** Returns whether a running request is still admitted. Follows the contract of {@link RequestFilter#review}. */
+    default boolean stillAdmits(AuthSpec rule, FilteredRequest request) {
+        return false;
+    }
+
     /**
      * Returns the path prefixes reserved for this login, such as an OIDC callback path. The prefixes must never change,
      * and no other login may use them.

@@ -24,6 +24,9 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
     static final LocalReply UNUSABLE =
             new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application's login cannot be used here", 0);
 
+    private static final LocalReply LOG_IN_AGAIN =
+            new LocalReply(401, ErrorCause.UNAUTHORIZED, "please log in again", 0);
+
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         return covers(config, request) ? login.check(rule, request) : UNUSABLE;
@@ -36,6 +39,11 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         }
         request.explain(() -> "continues only if the login " + config.name() + " authenticates the user");
         return null;
+    }
+
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        return covers(config, request) && login.stillAdmits(rule, request) ? null : LOG_IN_AGAIN;
     }
 
     static boolean covers(LoginConfig config, FilteredRequest request) {

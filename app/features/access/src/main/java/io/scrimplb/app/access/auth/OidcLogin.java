@@ -118,6 +118,12 @@ final class OidcLogin implements Login {
                 : LoginPages.NO_SESSION;
     }
 
+    @Override
+    public boolean stillAdmits(AuthSpec rule, FilteredRequest request) {
+        Sessions.Known known = sessions.of(new BrowserRequest(request), request.age());
+        return known != null && known.session().user().fits(rule);
+    }
+
     private LocalReply begin(AuthSpec rule, BrowserRequest browser, Discovery found, SessionKeys keys) {
         String id = browser.cookies(BROWSER_COOKIE, MAX_BROWSER_COOKIES).stream()
                 .filter(BROWSER_ID.asMatchPredicate())

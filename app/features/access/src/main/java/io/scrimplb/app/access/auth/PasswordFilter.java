@@ -103,6 +103,7 @@ final class PasswordFilter implements RequestFilter {
         }
         request.editRequest(user.header);
         request.setUser("Basic", user.name);
+        request.addProof(user.hash);
         return null;
     }
 
@@ -144,6 +145,20 @@ final class PasswordFilter implements RequestFilter {
         }
         request.explain(() -> "continues only if the password is correct (this preview assumes that it is)");
         return null;
+    }
+
+    /** Hashes nothing, so a request goes on only if its password is already known to match its user's present hash. */
+    @Override
+    public @Nullable LocalReply review(FilteredRequest request) {
+        BasicCredentials sent = credentials(request);
+        User user = sent == null ? null : users.get(sent.user());
+        if (sent == null || user == null) {
+            return unauthorized;
+        }
+        return request.hasProof(user.hash)
+                        || checks.isKnown(guess(sent, request.client()).fingerprint())
+                ? null
+                : unauthorized;
     }
 
     @Override

@@ -99,6 +99,7 @@ final class AuthSite implements AutoCloseable {
             metrics,
             failedLogins::add,
             () -> control.execute(this::apply),
+            proxy::reviewAccess,
             NEVER));
 
     /** A request that a server got. */

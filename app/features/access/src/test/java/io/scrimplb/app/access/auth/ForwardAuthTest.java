@@ -290,7 +290,7 @@ final class ForwardAuthTest {
         var config = new LoginConfig("sso", service, List.of(), List.of(), List.of("*"));
         var rule = new AuthSpec(Map.of(), "sso", List.of(), List.of(), Optional.empty());
         var context = new AuthContext(
-                Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}, timeout);
+                Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}, () -> {}, timeout);
         var forward = new ForwardLogin(config, service, context, places);
         var unused = proxy.apply(AuthSite.spec(
                 List.of(new HttpListenerSpec("web", new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),

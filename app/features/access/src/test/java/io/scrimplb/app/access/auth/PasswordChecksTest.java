@@ -38,7 +38,8 @@ final class PasswordChecksTest {
     private String hashPrefix = "";
 
     private final PasswordChecks checks = new PasswordChecks(
-            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}, NEVER),
+            new AuthContext(
+                    name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}, () -> {}, NEVER),
             worker,
             this::now,
             (password, hash) -> {

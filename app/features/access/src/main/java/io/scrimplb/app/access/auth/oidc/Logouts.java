@@ -131,6 +131,11 @@ public final class Logouts implements AutoCloseable {
         return worker.submit(() -> table.put(change, TIMEOUT)).thenCompose(result -> result);
     }
 
+    /** Adds a listener for every change of the table, whichever load balancer has made it. */
+    public void onChange(Runnable listener) {
+        storage.onChange(changed -> listener.run());
+    }
+
     public boolean contains(Sessions.Known known) {
         Bucket bucket = storage.get(keyOf(known)).orElse(null);
         return bucket != null && bucket.rejects(ended(known));

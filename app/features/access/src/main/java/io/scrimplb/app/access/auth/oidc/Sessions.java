@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -119,6 +120,11 @@ public final class Sessions {
 
     /** Returns the request's session, or null if it has no valid session for this site. */
     public @Nullable Known of(BrowserRequest request) {
+        return of(request, Duration.ZERO);
+    }
+
+    /** @param age how long the request has been running. A session that has expired during that time still counts */
+    public @Nullable Known of(BrowserRequest request, Duration age) {
         long now = now();
         Generation present = present(now);
         for (String cookie : request.cookies(cookieStart, MAX_COOKIES)) {
@@ -126,7 +132,8 @@ public final class Sessions {
                     ? find(cookie, request, present)
                     : null;
             if (known != null
-                    && now - known.session().created() < config.sessionTime().toSeconds()
+                    && now - age.toSeconds() - known.session().created()
+                            < config.sessionTime().toSeconds()
                     && !isLoggedOut.test(known)) {
                 return known;
             }
