@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.explain;
 
 import io.scrimplb.proxy.spec.AuthorityText;
-import java.net.IDN;
+import io.scrimplb.proxy.spec.DomainName;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -82,7 +82,9 @@ public record HypotheticalRequest(
      */
     private static String ascii(String host) {
         try {
-            return host.startsWith("[") ? host : IDN.toASCII(host);
+            return host.startsWith("[") ? host : DomainName.toAscii(host);
+        } catch (DomainName.NeedsAsciiException e) {
+            throw e;
         } catch (IllegalArgumentException e) {
             return host;
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.InetAddress;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,5 +50,12 @@ final class HypotheticalRequestTest {
     @ValueSource(strings = {"nonsense", ": no name", "A: b\r\nHost: other", "A: \0"})
     void aHeaderCannotAddLines(String header) {
         assertThatThrownBy(() -> of("http://blog.test/", header)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void aNameThatBrowsersConvertDifferentlyIsRefused() {
+        assertThatThrownBy(() -> HypotheticalRequest.of(
+                        "http://straße.test/", "GET", List.of(), InetAddress.getLoopbackAddress()))
+                .hasMessageContaining("xn--");
     }
 }

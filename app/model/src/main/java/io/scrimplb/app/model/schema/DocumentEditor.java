@@ -3,6 +3,7 @@ package io.scrimplb.app.model.schema;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -415,7 +416,7 @@ public final class DocumentEditor {
     }
 
     private Span parse(String source) throws UneditableException {
-        try (JsonParser parser = DocumentParser.factory(yaml).createParser(source)) {
+        try (JsonParser parser = DocumentParser.open(source, yaml, StreamReadConstraints.defaults())) {
             JsonToken first = parser.nextToken();
             if (first == null || !first.isStructStart()) {
                 throw new UneditableException("it contains neither an object nor a list");

@@ -14,6 +14,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.io.JsonErrorText;
 import io.scrimplb.io.JsonLimits;
+import io.scrimplb.io.Lookalikes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -50,6 +52,7 @@ public final class DocumentParser {
     private final String name;
     private final ProblemList problems;
     private final StreamReadConstraints limits;
+    private String source = "";
 
     /**
      * Creates a parser for untrusted documents, which are limited to {@link JsonLimits#SETTINGS_TOKENS} tokens.
@@ -79,9 +82,8 @@ public final class DocumentParser {
 
     /** Parses a document. On a syntax error, reports the problem and returns empty. */
     public Optional<ConfigNode> parse(String text, boolean yaml) {
-        JsonFactory factory = factory(yaml);
-        factory.setStreamReadConstraints(limits);
-        try (JsonParser parser = factory.createParser(text)) {
+        source = text;
+        try (JsonParser parser = open(text, yaml, limits)) {
             JsonToken first = parser.nextToken();
             if (first == null) {
                 problems.add(
@@ -90,7 +92,7 @@ public final class DocumentParser {
                         yaml ? "the file is empty" : "the file is empty; write at least {}");
                 return Optional.empty();
             }
-            ConfigNode root = node(parser, 1);
+            ConfigNode root = node(parser, "", 1);
             if (parser.nextToken() != null) {
                 problems.add(here(parser), "", "unexpected text after the end of the document; remove it");
                 return Optional.empty();
@@ -107,15 +109,28 @@ public final class DocumentParser {
         }
     }
 
-    static JsonFactory factory(boolean yaml) {
-        return yaml
+    /** Returns whether a document is blank, or has only comments. */
+    public static boolean hasNoContent(String text, boolean yaml) {
+        try (JsonParser parser = open(text, yaml, StreamReadConstraints.defaults())) {
+            JsonToken first = parser.nextToken();
+            // YAML has an empty value after the line "---".
+            return first == null
+                    || (yaml && first.isScalarValue() && parser.getText().isEmpty() && parser.nextToken() == null);
+        } catch (IOException invalid) {
+            return false;
+        }
+    }
+
+    static JsonParser open(String text, boolean yaml, StreamReadConstraints limits) throws IOException {
+        JsonFactory factory = yaml
                 ? new YAMLFactory()
                 : new JsonFactoryBuilder()
                         .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
                         .build();
+        return factory.setStreamReadConstraints(limits).createParser(yaml ? YamlTabs.toSpaces(text) : text);
     }
 
-    private ConfigNode node(JsonParser parser, int depth) throws IOException {
+    private ConfigNode node(JsonParser parser, String path, int depth) throws IOException {
         ValueOrigin origin = here(parser);
         if (depth > MAX_DEPTH) {
             throw new TooDeep(origin);
@@ -130,8 +145,8 @@ public final class DocumentParser {
             return new ConfigNode.Scalar(origin, ConfigNode.Kind.REPORTED, "");
         }
         return switch (parser.currentToken()) {
-            case START_OBJECT -> mapping(parser, origin, depth);
-            case START_ARRAY -> sequence(parser, origin, depth);
+            case START_OBJECT -> mapping(parser, origin, path, depth);
+            case START_ARRAY -> sequence(parser, origin, path, depth);
             case VALUE_NULL -> new ConfigNode.Scalar(origin, ConfigNode.Kind.NULL, "null");
             case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
                 new ConfigNode.Scalar(origin, ConfigNode.Kind.NUMBER, parser.getText());
@@ -144,17 +159,37 @@ public final class DocumentParser {
                                 ? ConfigNode.Kind.BOOLEAN
                                 : ConfigNode.Kind.TEXT,
                         parser.getText());
-            default -> new ConfigNode.Scalar(origin, ConfigNode.Kind.TEXT, parser.getText());
+            default -> text(parser, origin, path);
         };
     }
 
-    private ConfigNode mapping(JsonParser parser, ValueOrigin origin, int depth) throws IOException {
+    /** YAML would silently make typographic quotes, or a no-break space, a part of the value. */
+    private ConfigNode text(JsonParser parser, ValueOrigin origin, String path) throws IOException {
+        Optional<String> stray = Lookalikes.around(parser.getText());
+        if (stray.isEmpty() || !(parser instanceof YAMLParser) || isQuoted(parser)) {
+            return new ConfigNode.Scalar(origin, ConfigNode.Kind.TEXT, parser.getText());
+        }
+        problems.add(
+                origin,
+                path,
+                "begins or ends with " + stray.get()
+                        + "; remove it. If it belongs to the value, put straight quotes around the value");
+        return new ConfigNode.Scalar(origin, ConfigNode.Kind.REPORTED, "");
+    }
+
+    private boolean isQuoted(JsonParser yaml) {
+        int start =
+                source.offsetByCodePoints(0, (int) yaml.currentTokenLocation().getCharOffset());
+        return "\"'|>".indexOf(source.charAt(start)) >= 0;
+    }
+
+    private ConfigNode mapping(JsonParser parser, ValueOrigin origin, String path, int depth) throws IOException {
         Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String key = parser.currentName();
             ValueOrigin keyOrigin = here(parser);
             parser.nextToken();
-            ConfigNode value = node(parser, depth + 1);
+            ConfigNode value = node(parser, Values.join(path, QuotedText.line(key)), depth + 1);
             ConfigNode.Entry earlier = entries.putIfAbsent(key, new ConfigNode.Entry(keyOrigin, value));
             if (earlier != null) {
                 problems.add(
@@ -164,10 +199,10 @@ public final class DocumentParser {
         return new ConfigNode.Mapping(origin, entries);
     }
 
-    private ConfigNode sequence(JsonParser parser, ValueOrigin origin, int depth) throws IOException {
+    private ConfigNode sequence(JsonParser parser, ValueOrigin origin, String path, int depth) throws IOException {
         List<ConfigNode> elements = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-            elements.add(node(parser, depth + 1));
+            elements.add(node(parser, path + "[" + elements.size() + "]", depth + 1));
         }
         return new ConfigNode.Sequence(origin, elements);
     }
@@ -190,7 +225,13 @@ public final class DocumentParser {
     private void reportSyntaxError(JsonProcessingException bad, boolean yaml) {
         if (!(bad.getCause() instanceof MarkedYAMLException marked) || marked.getProblem() == null) {
             problems.add(
-                    at(bad.getLocation()), "", "not valid " + (yaml ? "YAML: " : "JSON: ") + JsonErrorText.text(bad));
+                    at(bad.getLocation()),
+                    "",
+                    "not valid " + (yaml ? "YAML: " : "JSON: ") + JsonErrorText.text(bad)
+                            + lookalikeIn(
+                                    bad.getLocation() == null
+                                            ? 0
+                                            : bad.getLocation().getLineNr()));
             return;
         }
         // Use only the first line of the parser's message. The other lines quote the document, which may contain
@@ -209,7 +250,26 @@ public final class DocumentParser {
                         ? at(bad.getLocation())
                         : new ValueOrigin.InFile(name, mark.getLine() + 1, mark.getColumn() + 1),
                 "",
-                "not valid YAML: " + message);
+                "not valid YAML: " + message + lookalikeNear(marked));
+    }
+
+    /** The parser often notices a mistake only in the line after it. */
+    private String lookalikeNear(MarkedYAMLException error) {
+        return Stream.of(error.getProblemMark(), error.getContextMark())
+                .filter(Objects::nonNull)
+                .map(mark -> lookalikeIn(mark.getLine() + 1))
+                .filter(advice -> !advice.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    private String lookalikeIn(int line) {
+        return source.lines()
+                .skip(Math.max(0, line - 1))
+                .findFirst()
+                .flatMap(Lookalikes::firstIn)
+                .map(found -> ". Line " + line + " contains " + found)
+                .orElse("");
     }
 
     /** Aborts parsing when the document is nested too deeply. */

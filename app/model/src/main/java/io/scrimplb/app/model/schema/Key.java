@@ -28,7 +28,8 @@ public record Key<T>(
         List<String> aliases) {
     /** Creates an optional key without a default. */
     public static <T> Key<T> of(String name, ValueType<T> type, String doc) {
-        return new Key<>(name, type, Optional.empty(), false, false, false, doc, List.of());
+        boolean protects = type instanceof ValueType.ListType<?> list && list.defaultsToAll();
+        return new Key<>(name, type, Optional.empty(), false, false, protects, doc, List.of());
     }
 
     public Key<T> defaultsTo(String text) {

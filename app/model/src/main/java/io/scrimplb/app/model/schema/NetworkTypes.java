@@ -7,8 +7,8 @@ import io.scrimplb.io.Authority;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.spec.DomainName;
 import io.scrimplb.proxy.transport.address.IpNetwork;
-import java.net.IDN;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;
@@ -222,7 +222,7 @@ public final class NetworkTypes {
 
     private static String domain(String text) throws BadValueException {
         if (text.equals("*")) {
-            throw new BadValueException("\"*\" is not a domain; leave the list empty to allow any host");
+            throw new BadValueException("\"*\" is not a domain; remove the key to allow any host");
         }
         boolean wildcard = text.startsWith("*.");
         String name = wildcard ? text.substring(2) : text;
@@ -230,10 +230,9 @@ public final class NetworkTypes {
             name = name.substring(0, name.length() - 1);
         }
         try {
-            // Convert the name to ASCII only if it is not already a valid host name, because the IDN conversion tables
-            // are slow to load.
-            name = (HOST.matcher(name).matches() ? name : IDN.toASCII(name, IDN.ALLOW_UNASSIGNED))
-                    .toLowerCase(Locale.ROOT);
+            name = DomainName.toAscii(name).toLowerCase(Locale.ROOT);
+        } catch (DomainName.NeedsAsciiException uncertain) {
+            throw new BadValueException(QuotedText.quote(text) + " is refused: " + uncertain.getMessage());
         } catch (IllegalArgumentException bad) {
             name = "";
         }

@@ -43,6 +43,10 @@ public final class ScalarTypes {
     /** Matches a URL up to its last at sign, which covers any user name and password. Also works on malformed URLs. */
     private static final Pattern URL_USER = Pattern.compile("^([A-Za-z]+:/*)?.*@", Pattern.DOTALL);
 
+    private static final Pattern HOST_AND_PATH = Pattern.compile("(?:/?https?://[^/]+|[\\w*-]+\\.[\\w.:-]+)(/.*)");
+    private static final Pattern PATH_LIST = Pattern.compile("(?<=[\\w/])[ ,]++(?=/\\w)");
+    private static final Pattern PATH_AND_PUNCTUATION = Pattern.compile("(/.*?)(?<![,\"'])[,\"'][,\"' ]*+");
+
     public static final ScalarType<String> TEXT = new ScalarType<>("text", text -> {
         if (text.isBlank()) {
             throw new BadValueException(EMPTY);
@@ -133,6 +137,7 @@ public final class ScalarTypes {
 
     /** A prefix that is matched against request paths. */
     public static final ScalarType<String> PATH_PREFIX = new ScalarType<>("path", text -> {
+        refuseMistypedPath(text);
         boolean pattern = text.length() <= MAX_TEXT_CHARACTERS && PathPrefix.isPattern(text);
         String fault = PathPrefix.fault(pattern ? text : URL_PATH.parse(text));
         if (fault == null && text.chars().anyMatch(c -> c > '~')) {
@@ -144,6 +149,33 @@ public final class ScalarTypes {
         }
         return text;
     });
+
+    /** Refuses a path that no request would have, so that the path that was meant would stay unprotected. */
+    private static void refuseMistypedPath(String text) throws BadValueException {
+        if (text.isEmpty()) {
+            throw new BadValueException("is empty; write a path such as /admin, or remove the surplus comma");
+        }
+        if (text.length() > MAX_TEXT_CHARACTERS) {
+            return;
+        }
+        String quoted = QuotedText.quote(text);
+        Matcher url = HOST_AND_PATH.matcher(text);
+        if (url.matches()) {
+            throw new BadValueException("must start with /, but " + quoted + " starts with a host; write "
+                    + QuotedText.quote(url.group(1)) + ", and put the host in 'domains'");
+        }
+        Matcher list = PATH_LIST.matcher(text);
+        if (list.find()) {
+            throw new BadValueException(
+                    quoted + " would be a single path; write " + QuotedText.quote(text.substring(0, list.start()))
+                            + ", or a list such as [" + QuotedText.line(list.replaceAll(", ")) + "]");
+        }
+        Matcher surplus = PATH_AND_PUNCTUATION.matcher(text);
+        if (surplus.matches()) {
+            throw new BadValueException(quoted + " ends in a comma or a quote, which would be part of the path; write "
+                    + QuotedText.quote(surplus.group(1)));
+        }
+    }
 
     /** Masks the query of a URL, which may contain a signature. */
     static String withoutQuery(String url) {

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.Lookalikes;
 import io.scrimplb.io.UntrustedText;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -121,7 +122,8 @@ public final class SchemaReader {
     /** Describes a node of the wrong shape. A text such as {@code NAME: VALUE} may be a header or a password. */
     private static String labelWithoutSecret(ConfigNode node) {
         boolean pair = node instanceof Scalar scalar && scalar.text().matches("(?s)\\s*[^\\s:=]+\\s*[:=].*");
-        return pair ? "a single value" : node.label();
+        String advice = node instanceof Scalar scalar ? Lookalikes.advice(scalar.text()) : "";
+        return (pair ? "a single value" : node.label()) + advice;
     }
 
     private static ConfigNode defaultNode(ValueType<?> type, String text) {
@@ -192,6 +194,10 @@ public final class SchemaReader {
                     node.origin(),
                     path,
                     "expected a list of " + type.label() + " [ … ], not " + labelWithoutSecret(node));
+            return Optional.empty();
+        }
+        if (elements.isEmpty() && type.defaultsToAll()) {
+            problems.add(node.origin(), path, "is empty; add an entry, or remove the key to mean all " + type.label());
             return Optional.empty();
         }
         List<Object> converted = new ArrayList<>();
@@ -276,7 +282,7 @@ public final class SchemaReader {
         try {
             return Optional.of(type.parse(scalar.text()));
         } catch (BadValueException bad) {
-            problems.add(node.origin(), path, bad.reason());
+            problems.add(node.origin(), path, bad.reason() + Lookalikes.advice(scalar.text()));
             return Optional.empty();
         }
     }
@@ -303,7 +309,7 @@ public final class SchemaReader {
                 problems.add(
                         entry.keyOrigin(),
                         Values.join(path, QuotedText.line(written)),
-                        "unknown key" + (hint.isEmpty() ? listed(known) : hint));
+                        "unknown key" + (hint.isEmpty() ? listed(known) : hint) + Lookalikes.advice(written));
             }
         });
     }

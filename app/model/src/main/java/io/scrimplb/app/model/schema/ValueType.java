@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.io.Lookalikes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,8 +22,20 @@ public sealed interface ValueType<T> {
      *
      * @param label a plural noun that describes the elements
      * @param single whether a single element may be written without brackets
+     * @param defaultsToAll whether a missing list stands for all values. An empty list is then refused, because
+     *     removing the last entry must not widen it
      */
-    record ListType<T>(String label, ValueType<T> element, boolean single) implements ValueType<List<T>> {
+    record ListType<T>(String label, ValueType<T> element, boolean single, boolean defaultsToAll)
+            implements ValueType<List<T>> {
+        /** Returns the type of a list that narrows a default of all values. */
+        public static <T> ListType<T> narrowing(String label, ScalarType<T> element) {
+            return new ListType<>(label, element, true, true);
+        }
+
+        public ListType(String label, ValueType<T> element, boolean single) {
+            this(label, element, single, false);
+        }
+
         /** Creates a list type. If the elements are scalars, users may omit the brackets around a one-element list. */
         public ListType(String label, ValueType<T> element) {
             this(label, element, element instanceof ScalarType<?>);
@@ -152,7 +165,7 @@ public sealed interface ValueType<T> {
             try {
                 return parse(text);
             } catch (BadValueException bad) {
-                throw new IllegalArgumentException(bad.reason(), bad);
+                throw new IllegalArgumentException(bad.reason() + Lookalikes.advice(text), bad);
             }
         }
 

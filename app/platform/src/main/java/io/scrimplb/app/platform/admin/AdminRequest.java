@@ -2,9 +2,9 @@ package io.scrimplb.app.platform.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Utf8Text;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,9 +45,17 @@ public record AdminRequest(
         return query.getOrDefault(name, List.of()).stream().findFirst();
     }
 
-    /** Returns the body decoded as UTF-8. */
-    public String text() {
-        return new String(body, StandardCharsets.UTF_8);
+    /**
+     * Returns the body as text.
+     *
+     * @throws RequestRefusedException with status 400 if it is not UTF-8
+     */
+    public String text() throws RequestRefusedException {
+        try {
+            return Utf8Text.decode(body);
+        } catch (Utf8Text.NotUtf8Exception e) {
+            throw new RequestRefusedException(400, "the body " + e.getMessage());
+        }
     }
 
     /** Returns whether the client only wants a change to be validated. Any value of {@code dry-run} but {@code false} means yes. */

@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
@@ -102,7 +103,7 @@ public final class ConfigResources {
     /** Answers a request for one document. */
     @FunctionalInterface
     private interface DocumentHandler {
-        Reply answer(AdminRequest request, DocumentKey key) throws StoreException;
+        Reply answer(AdminRequest request, DocumentKey key) throws StoreException, RequestRefusedException;
     }
 
     private static Resource operate(String method, String path, DocumentHandler handler) {
@@ -113,7 +114,7 @@ public final class ConfigResources {
         return new Resource(method, path, access, request -> answer(request, handler));
     }
 
-    private static Reply answer(AdminRequest request, DocumentHandler handler) {
+    private static Reply answer(AdminRequest request, DocumentHandler handler) throws RequestRefusedException {
         try {
             return handler.answer(request, new DocumentKey(request.variable("kind"), request.variable("name")));
         } catch (NoSuchElementException e) {
@@ -215,7 +216,7 @@ public final class ConfigResources {
                         + key + "/revisions lists the available revisions"));
     }
 
-    private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
+    private Reply put(AdminRequest request, DocumentKey key) throws StoreException, RequestRefusedException {
         ObjectNode content = request.parameter("format").equals(Optional.of("yaml"))
                 ? SharedConfigReader.parseYaml(key.kind(), key.name(), request.text())
                 : DocumentContent.read(request.text());
@@ -235,7 +236,7 @@ public final class ConfigResources {
     }
 
     /** Applies a JSON merge patch (RFC 7396), creating the document if it does not exist. */
-    private Reply patch(AdminRequest request, DocumentKey key) throws StoreException {
+    private Reply patch(AdminRequest request, DocumentKey key) throws StoreException, RequestRefusedException {
         ObjectNode patch = DocumentContent.read(request.text());
         boolean repeats = changes.expected(request, key).isEmpty();
         for (int tries = 1; ; tries++) {

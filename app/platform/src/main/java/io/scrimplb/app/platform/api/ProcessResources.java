@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.KebabCase;
 import java.time.Duration;
@@ -68,7 +69,7 @@ public final class ProcessResources {
         return Reply.json(200, new Current(level.current(), level.end()));
     }
 
-    private Reply setLogLevel(AdminRequest request) {
+    private Reply setLogLevel(AdminRequest request) throws RequestRefusedException {
         ProblemList problems = new ProblemList();
         Optional<Values> wanted = new DocumentParser("body", problems)
                 .parse(request.text(), false)

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.certificates;
 
+import io.scrimplb.io.Utf8Text;
 import io.scrimplb.membership.trust.CertificateWriter;
 import java.io.IOException;
 import java.io.StringReader;
@@ -59,6 +60,9 @@ public final class Pem {
         // The reader needs each boundary on a line of its own, but files get indented, folded and concatenated.
         String text =
                 BOUNDARY.matcher(new String(file, StandardCharsets.ISO_8859_1)).replaceAll("\n$0\n");
+        if (text.contains("-\0-\0-\0-\0-\0B")) {
+            throw new PemException(Utf8Text.IS_UTF_16);
+        }
         List<PemObject> blocks = new ArrayList<>();
         try (var reader = new PemReader(new StringReader(text))) {
             for (PemObject block = reader.readPemObject(); block != null; block = reader.readPemObject()) {

@@ -1,8 +1,10 @@
 package io.scrimplb.app.platform.cli;
 
 import io.scrimplb.app.platform.config.settings.PasswordHashes;
+import io.scrimplb.io.Utf8Text;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -67,6 +69,12 @@ public final class PasswordPrompt {
                 line.write(next);
             }
         }
-        return line.toByteArray();
+        try {
+            return Utf8Text.decode(line.toByteArray()).getBytes(StandardCharsets.UTF_8);
+        } catch (Utf8Text.NotUtf8Exception e) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "the password is not in UTF-8, which browsers send; set the terminal or the file to UTF-8");
+        }
     }
 }

@@ -51,7 +51,7 @@ public final class LoadBalancerSchema {
 
     static final Key<List<InetAddress>> LISTEN_ADDRESS = Key.of(
             "listen-address",
-            new ListType<>("addresses", NetworkTypes.ADDRESS),
+            ListType.narrowing("addresses", NetworkTypes.ADDRESS),
             "Addresses on which all ports for clients listen, including those of HTTP/3 and of TCP and UDP"
                     + " applications. The virtual-ip is always included. An address that the machine does not have at the"
                     + " start is reported, and served when it appears. A reload or 'lb --replace' fails if a new address"
@@ -60,12 +60,12 @@ public final class LoadBalancerSchema {
                     + " The cluster port uses bind-address, and the name server uses dns.address.");
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
             "allowed-listen-ports",
-            new ListType<>("ports and ranges", NetworkTypes.PORT_RANGE),
+            ListType.narrowing("ports and ranges", NetworkTypes.PORT_RANGE),
             "Listen ports that applications other than static-backends may use. Default: any port, but an invitation"
                     + " or a token without --ports grants only 80, 443 and 8000-8999.");
     static final Key<List<String>> ALLOWED_DOMAINS = Key.of(
             "allowed-domains",
-            new ListType<>("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
+            ListType.narrowing("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
             "Domains that backends may claim. Default: any.");
 
     static final Key<Transport> TRANSPORT = Key.of(

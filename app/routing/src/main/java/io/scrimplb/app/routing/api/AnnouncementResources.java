@@ -148,7 +148,8 @@ public final class AnnouncementResources {
      * Parses the request body. Validating the largest allowed body takes 2 MB of memory, so the method is synchronized
      * to parse only one body at a time.
      */
-    private synchronized AnnouncementRequest read(AdminRequest request) throws ConfigException {
+    private synchronized AnnouncementRequest read(AdminRequest request)
+            throws ConfigException, RequestRefusedException {
         return AnnouncementRequest.read(request.variable("name"), request.text());
     }
 

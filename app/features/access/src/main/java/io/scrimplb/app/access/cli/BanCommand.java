@@ -13,6 +13,7 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.config.TokenFlags;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Utf8Text;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -147,7 +148,13 @@ public final class BanCommand {
                 path.equals("-") ? System.in : Files.newInputStream(Path.of(path)), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 number++;
-                String text = line.replace(';', '#').split("#", 2)[0].strip();
+                if (line.indexOf(0) >= 0) {
+                    throw new IllegalArgumentException("it " + Utf8Text.IS_UTF_16);
+                }
+                String text = line.replace("\ufeff", "")
+                        .replace(';', '#')
+                        .split("#", 2)[0]
+                        .strip();
                 if (!text.isEmpty()) {
                     into.add(Network.parse(text));
                 }

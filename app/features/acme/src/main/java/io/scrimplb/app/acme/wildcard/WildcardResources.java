@@ -118,7 +118,7 @@ final class WildcardResources {
         }
     }
 
-    private static Optional<Account> account(AdminRequest request) {
+    private static Optional<Account> account(AdminRequest request) throws RequestRefusedException {
         try {
             return Optional.of(Json.read(request.text(), Account.class))
                     .filter(account -> TOKEN.matcher(account.token()).matches())

@@ -130,7 +130,7 @@ public final class OrchestratorSchema implements ConfigSection {
             Key.of("name", ScalarTypes.NAME, "Name of the application.").mandatory();
     private static final Key<List<String>> DOMAINS = Key.of(
             "domains",
-            new ListType<>("domains", NetworkTypes.DOMAIN),
+            ListType.narrowing("domains", NetworkTypes.DOMAIN),
             "Domains that a new backend may claim with its join token. Default: any.");
     private static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",

@@ -127,6 +127,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     private void handOver(Consumer<Contents> consumer) {
         vanished.values().removeIf(entry -> entry.waited && entry.errorsBefore.containsAll(last.errors()));
+        vanished.values().removeIf(entry -> entry.endpoints.stream().anyMatch(last::revokes));
         List<Application> applications = new ArrayList<>(last.applications());
         applications.addAll(last.closed());
         List<Problem> problems = new ArrayList<>();

@@ -29,6 +29,7 @@ import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Utf8Text;
 import io.scrimplb.membership.Placement;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -428,7 +430,8 @@ public final class ApplicationCommands {
          *     editor its syntax
          */
         Draft(String original, String text) throws IOException {
-            path = Files.createTempFile("scrimp-", original.endsWith(".json") ? ".json" : ".yaml");
+            path = Files.createTempFile(
+                    "scrimp-", original.toLowerCase(Locale.ROOT).endsWith(".json") ? ".json" : ".yaml");
             Files.writeString(path, text);
         }
 
@@ -450,7 +453,11 @@ public final class ApplicationCommands {
                 throw new CommandFailure(
                         "the editor failed, so nothing was changed; set $EDITOR to use another editor");
             }
-            return Files.readString(path);
+            try {
+                return Utf8Text.decode(Files.readAllBytes(path));
+            } catch (Utf8Text.NotUtf8Exception e) {
+                throw new CommandFailure("nothing was changed, because " + path + " " + e.getMessage());
+            }
         }
 
         void discard() throws IOException {

@@ -595,7 +595,8 @@ final class TraefikLabels {
                 Map<String, String> application = service(router);
                 application.put("paths", String.join(",", rule.paths()));
                 if (rule.domains().isEmpty()) {
-                    application.put("domains", "[]");
+                    // This keeps the routers for all hosts in an application of their own.
+                    application.put("domains", "");
                 }
                 if (redirectsTemporarily(router)) {
                     application.put("temporary-redirect", "true");
@@ -615,6 +616,7 @@ final class TraefikLabels {
         domains.forEach((application, hosts) -> {
             Map<String, String> whole = new HashMap<>(application);
             whole.putIfAbsent("domains", String.join(",", hosts));
+            whole.remove("domains", "");
             applications.put(names.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
         });
         return applications;

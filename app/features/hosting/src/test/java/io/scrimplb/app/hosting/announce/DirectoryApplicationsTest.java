@@ -72,6 +72,18 @@ final class DirectoryApplicationsTest {
     }
 
     @Test
+    void anApplicationWhoseLastUserIsCommentedOutIsNotKept(@TempDir Path directory) throws IOException {
+        var files = new ApplicationDirectory(directory, List.of(), List.of());
+        Files.writeString(directory.resolve("a.yaml"), "port: 1\ndomains: a.test\nallow:\n  - 10.0.0.1\n");
+        source.read(files.read(), contents -> handed.add(contents.applications()));
+
+        Files.writeString(directory.resolve("a.yaml"), "port: 1\ndomains: a.test\nallow:\n#  - 10.0.0.1\n");
+        source.read(files.read(), contents -> handed.add(contents.applications()));
+
+        assertThat(handed.get(handed.size() - 1)).singleElement().matches(Application::isClosed);
+    }
+
+    @Test
     void anApplicationThatMayHaveMovedIntoABrokenFileStaysUntilThatIsMended() {
         read(List.of(), ADMIN);
         read(List.of());

@@ -243,8 +243,11 @@ export function fileFields(keys) {
 export const domainsOf = values =>
   takesWholePort(values) ? [] : words(values.domains).map(domain => domain.replace(/^https?:\/\/|\/$/gi, ''));
 
+/** Matches a path that begins with a slash, or with a host. The load balancer refuses a host, and says what to write. */
+const HAS_START = /^(\/|[^/]*[.:][^/]*\/)/;
+
 /** @param {string} text */
-const pathsIn = text => words(text).map(path => (path.startsWith('/') ? path : `/${path}`));
+const pathsIn = text => words(text).map(path => (HAS_START.test(path) ? path : `/${path}`));
 
 /** @param {Values} values */
 export const pathsOf = values => (speaksHttp(values) ? pathsIn(values.path) : []);

@@ -161,6 +161,8 @@ public final class ApplicationChecks {
                     "has more than " + MAX_COMPATIBLE_WITH + " entries; use ranges such as 2.x");
         }
         checkSettings(application, SettingsSchema.OWN_FILTERS);
+        ProtectedPaths.checkWithoutDomain(
+                application, application.find(ApplicationSchema.DOMAINS).orElse(List.of()), problems);
         if (application.has(ProtectedPaths.KEY) && !sharesKeys && problems.isEmpty()) {
             ProtectedPaths.unreachable(application.need(ApplicationSchema.PATHS), SettingsSchema.toLayer(application))
                     .ifPresent(fault -> problems.add(application, ProtectedPaths.KEY, fault));

@@ -21,6 +21,7 @@ import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.config.file.SourceFile;
 import io.scrimplb.app.platform.config.file.Substitution;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;
@@ -39,7 +40,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -130,6 +133,18 @@ public final class ApplicationDirectory {
             this(applications, problems, warnings, Map.of(), List.of(), Map.of());
         }
 
+        /** Returns whether the file of a former definition has since lost the last entry of an access list. */
+        public boolean revokes(Application former) {
+            return problems.stream()
+                    .filter(EverydayAccess::isEmptiedList)
+                    .anyMatch(problem -> problem.origin() instanceof ValueOrigin.InFile place
+                            && Path.of(place.file())
+                                    .toAbsolutePath()
+                                    .normalize()
+                                    .toString()
+                                    .equals(former.origin().id()));
+        }
+
         /** Returns the problems that may have caused an application to be skipped. */
         public List<Problem> errors() {
             return problems.stream().filter(Problem::isError).toList();
@@ -202,21 +217,30 @@ public final class ApplicationDirectory {
      * @param complete false if the directory exists but could not be listed, so files may be missing
      * @param identity a value that changes when the directory is replaced; empty if the directory does not exist
      */
-    record Listing(Map<String, Path> files, List<Problem> problems, boolean complete, String identity) {}
+    record Listing(
+            Map<String, Path> files,
+            List<Problem> problems,
+            List<String> warnings,
+            boolean complete,
+            String identity) {}
 
     /**
      * Matches the name of an application file, such as {@code blog.yaml} or {@code blog.scrimp.json}. Group 1 captures
      * the default application name, which is {@code blog} in both examples.
      */
-    private static final Pattern FILE_NAME =
-            Pattern.compile("(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL);
+    private static final Pattern FILE_NAME = Pattern.compile(
+            "(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL | Pattern.CASE_INSENSITIVE);
+
+    /** Matches a name that was probably meant for an application file. Backups, such as {@code blog.yaml.bak}, were not. */
+    private static final Pattern MISNAMED = Pattern.compile(
+            "[^.].*\\.(?:(?:json|ya?ml)(?:\\.(?:txt|rtf|docx?|odt)|\\h+)|yam|yalm|json[c5])", Pattern.CASE_INSENSITIVE);
 
     /** Reads all files. Skips invalid ones and reports them as problems. */
     public Reading read() {
         Listing listing = list();
         List<FileReading> readings =
                 listing.files().values().stream().map(this::read).toList();
-        return combine(readings, listing.problems());
+        return combine(readings, listing.problems(), listing.warnings());
     }
 
     /**
@@ -292,12 +316,19 @@ public final class ApplicationDirectory {
         ValueOrigin origin = new ValueOrigin.InFile(directory.toString(), 0, 0);
         if (!Files.exists(directory)) {
             problems.add(origin, "", "no such directory; it will be read as soon as it exists");
-            return new Listing(files, problems.list(), true, "");
+            return new Listing(files, problems.list(), List.of(), true, "");
         }
         boolean complete = false;
-        try (DirectoryStream<Path> stream =
-                Files.newDirectoryStream(directory, file -> defaultName(file).isPresent())) {
+        Set<String> warnings = new TreeSet<>();
+        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
             for (Path file : stream) {
+                if (defaultName(file).isEmpty()) {
+                    if (MISNAMED.matcher(String.valueOf(file.getFileName())).matches() && warnings.size() < MAX_NOTES) {
+                        warnings.add(UntrustedText.printable(file.toString())
+                                + " is not read; rename it so that it ends in .yaml or .json");
+                    }
+                    continue;
+                }
                 if (files.size() == MAX_FILES) {
                     problems.add(origin, "", "contains more than " + MAX_FILES + " files; the others are ignored");
                     break;
@@ -316,7 +347,7 @@ public final class ApplicationDirectory {
                             ? SourceFile.reason(directory.resolve("."), failed)
                             : "is not a directory");
         }
-        return new Listing(files, problems.list(), complete, identity(directory));
+        return new Listing(files, problems.list(), List.copyOf(warnings), complete, identity(directory));
     }
 
     /**
@@ -390,7 +421,9 @@ public final class ApplicationDirectory {
         String defaultName = defaultName(file).orElseThrow();
         List<Values> decoded = new ArrayList<>();
         InlinedFiles inlined = InlinedFiles.within(directory, problems);
-        source.flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
+        // A file with only comments defines nothing. A blank one is an error, because it may be half written.
+        source.filter(text -> text.isBlank() || !DocumentParser.hasNoContent(text, DocumentParser.isYaml(name)))
+                .flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
                 .map(node -> Substitution.withoutEnvironment(problems).apply(node))
                 .map(inlined::apply)
                 .ifPresent(root ->
@@ -423,9 +456,10 @@ public final class ApplicationDirectory {
      * Combines the results of all files. If two files define different applications with the same name, the first file
      * wins.
      */
-    static Reading combine(Collection<FileReading> readings, List<Problem> listingProblems) {
+    static Reading combine(
+            Collection<FileReading> readings, List<Problem> listingProblems, List<String> listingWarnings) {
         List<Problem> problems = new ArrayList<>(listingProblems);
-        List<String> warnings = new ArrayList<>();
+        List<String> warnings = new ArrayList<>(listingWarnings);
         List<Application> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
         Map<String, List<String>> outdated = new HashMap<>();

@@ -81,7 +81,8 @@ public final class ApplicationFile {
 
     /** Returns the errors that make the file or one of its applications unusable. */
     public List<Problem> errors() {
-        return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
+        return ApplicationDirectory.combine(List.of(reading), List.of(), List.of())
+                .errors();
     }
 
     /** Returns the error pages that cannot be loaded, as errors. The file would be served without them. */
@@ -225,9 +226,7 @@ public final class ApplicationFile {
      */
     private static ObjectNode changes(ApplicationFlag flag, JsonNode present) {
         ObjectNode changes = (ObjectNode) toJson(flag.toNode(ValueOrigin.DEFAULT));
-        if (flag.domains().isEmpty()) {
-            changes.remove(ApplicationSchema.DOMAINS.name());
-        } else if (flag.paths().isEmpty()) {
+        if (!flag.domains().isEmpty() && flag.paths().isEmpty()) {
             changes.putNull(ApplicationSchema.PATHS.name());
         }
         if (!flag.target().isEmpty()) {

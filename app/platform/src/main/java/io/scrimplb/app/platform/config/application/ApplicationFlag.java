@@ -13,6 +13,7 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.Lookalikes;
 import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -164,7 +165,7 @@ public record ApplicationFlag(
             String name = ScalarTypes.NAME.parse(text.substring(0, equals));
             return new Parts(name, text.substring(equals + 1).split(",", -1)).flag(needsTarget);
         } catch (BadValueException bad) {
-            throw new IllegalArgumentException(bad.reason(), bad);
+            throw new IllegalArgumentException(bad.reason() + Lookalikes.advice(text), bad);
         }
     }
 
@@ -182,7 +183,9 @@ public record ApplicationFlag(
                         named -> values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, KebabCase.of(named))));
         listenPort.ifPresent(
                 port -> values.put(ApplicationSchema.LISTEN_PORT.name(), Scalar.of(origin, Integer.toString(port))));
-        values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));
+        if (!domains.isEmpty()) {
+            values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));
+        }
         if (!paths.isEmpty()) {
             values.put(ApplicationSchema.PATHS.name(), Sequence.ofCommaSeparated(String.join(",", paths), origin));
         }

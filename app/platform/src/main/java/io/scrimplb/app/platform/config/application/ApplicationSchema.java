@@ -63,12 +63,12 @@ public final class ApplicationSchema {
             .defaultsTo("http");
     public static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
-                    new ListType<>("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
+                    ListType.narrowing("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
                     "Host names of the application, such as www.example.com or *.example.com. Default: any.")
             .alias("domain");
     static final Key<List<String>> PATHS = Key.of(
                     "paths",
-                    new ListType<>("paths", ScalarTypes.PATH_PREFIX),
+                    ListType.narrowing("paths", ScalarTypes.PATH_PREFIX),
                     "Path prefixes of the application. For example, /admin also matches /admin/users; patterns are not"
                             + " supported.")
             .defaultsTo("/");
@@ -247,7 +247,7 @@ public final class ApplicationSchema {
         return Application.named(name)
                 .withProtocol(protocol(values))
                 .withDomains(values.need(DOMAINS).stream().distinct().toList())
-                .withPaths(paths(values))
+                .withPaths(values.need(PATHS))
                 .withListenPort(values.find(LISTEN_PORT).orElse(null));
     }
 
@@ -257,12 +257,6 @@ public final class ApplicationSchema {
                         ? values.find(PROTOCOL)
                         : LocalTargetSchema.urls(values).stream().findFirst().map(TargetUrl::protocol))
                 .orElse(ApplicationProtocol.HTTP);
-    }
-
-    /** Returns the path prefixes. An empty list, like an absent one, matches all paths. */
-    static List<String> paths(Values values) {
-        List<String> paths = values.need(PATHS);
-        return paths.isEmpty() ? List.of("/") : paths;
     }
 
     /**

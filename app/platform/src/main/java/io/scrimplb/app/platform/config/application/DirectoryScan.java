@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.config.application.ApplicationDirectory.Listing;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory.Reading;
 import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.platform.config.file.FileTimes;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -148,7 +149,7 @@ final class DirectoryScan {
             Instant since = missingSince.filter(start -> !start.isAfter(now)).orElse(now);
             missingSince = Optional.of(since);
             boolean brief = Duration.between(since, now).compareTo(MISSING_GRACE) < 0;
-            return combined(brief ? List.of() : List.of(missing(listing)));
+            return combined(brief ? List.of() : List.of(missing(listing)), listing);
         }
         missingSince = Optional.empty();
         // If the directory cannot be listed, keep all known files.
@@ -161,7 +162,8 @@ final class DirectoryScan {
         beforeRestart = Map.of();
         // Remember the directory's inode, so that a later scan can tell deleted files from an unmounted file system.
         identity = listing.complete() ? listing.identity() : identity;
-        return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
+        return combined(
+                listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()), listing);
     }
 
     /**
@@ -182,10 +184,10 @@ final class DirectoryScan {
         }
     }
 
-    private Reading combined(List<Problem> listingProblems) {
+    private Reading combined(List<Problem> listingProblems, Listing listing) {
         List<FileReading> inForce = new ArrayList<>();
         known.values().forEach(entry -> inForce.add(entry.inForce()));
-        return ApplicationDirectory.combine(inForce, listingProblems);
+        return ApplicationDirectory.combine(inForce, listingProblems, listing.warnings());
     }
 
     /** Returns whether the directory is missing or has been replaced by an empty directory. */
@@ -287,7 +289,7 @@ final class DirectoryScan {
     /**
      * Decides which content to use for a file with errors. The file may be half written, so the old content stays in
      * effect for {@link #SETTLE}. After that, we switch only if the new content defines at least one working
-     * application.
+     * application, or has emptied an access list, whose last entry must not stay admitted.
      */
     private KnownFile settle(
             List<FileStamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
@@ -295,7 +297,7 @@ final class DirectoryScan {
             unsettled = true;
             return new KnownFile(stamps, latest, inForce, Optional.of(since));
         }
-        if (!latest.applications().isEmpty()) {
+        if (!latest.applications().isEmpty() || latest.problems().stream().anyMatch(EverydayAccess::isEmptiedList)) {
             return new KnownFile(stamps, latest, latest, Optional.empty());
         }
         FileReading kept = new FileReading(

@@ -20,6 +20,7 @@ import io.scrimplb.app.platform.config.settings.AuthSchema;
 import io.scrimplb.app.platform.config.settings.ErrorPageSchema;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Replaces each file name in the {@code error-pages} and {@code auth.client-ca} settings with that file's content. This
@@ -201,9 +203,14 @@ public final class InlinedFiles {
         }
         Kind kind = named.kind();
         ProblemList faults = new ProblemList();
-        SourceFile.Opener opener = directory.isPresent()
-                ? file -> ContainedFile.open(directory.get(), file, ErrorPageSchema.MAX_BYTES)
-                : Files::newInputStream;
+        AtomicBoolean opened = new AtomicBoolean();
+        SourceFile.Opener opener = file -> {
+            InputStream in = directory.isPresent()
+                    ? ContainedFile.open(directory.get(), file, ErrorPageSchema.MAX_BYTES)
+                    : Files.newInputStream(file);
+            opened.set(true);
+            return in;
+        };
         Optional<String> content = SourceFile.read(named.file(), opener, written.origin(), "", faults)
                 .flatMap(kind::content);
         if (content.isPresent()) {
@@ -211,9 +218,9 @@ public final class InlinedFiles {
             return content.get();
         }
         String name = QuotedText.quote(written.text());
-        if (directory.isPresent()) {
+        if (directory.isPresent() && (faults.isEmpty() || !opened.get())) {
             // The author of this document may use only files in the given directory. Give the same message for every
-            // failure, so that the author cannot probe which files exist elsewhere.
+            // failure to open one, so that the author cannot probe which files exist elsewhere.
             throw new BadValueException(name + " is not a usable " + kind.noun + "; put " + kind.wanted + " into "
                     + UntrustedText.printable(directory.get().toString()) + ", and refer to that file");
         }

@@ -4,11 +4,9 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Utf8Text;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -48,14 +46,8 @@ public final class SourceFile {
                 problems.add(origin, path, tooLarge(MAX_BYTES));
                 return Optional.empty();
             }
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-            return Optional.of(text.startsWith("\ufeff") ? text.substring(1) : text);
-        } catch (CharacterCodingException notUtf8) {
-            problems.add(origin, path, "is not UTF-8 text; save the file as UTF-8");
-        } catch (ContainedFile.RefusedException refused) {
+            return Optional.of(Utf8Text.decode(bytes));
+        } catch (Utf8Text.NotUtf8Exception | ContainedFile.RefusedException refused) {
             problems.add(origin, path, String.valueOf(refused.getMessage()));
         } catch (IOException failed) {
             problems.add(origin, path, reason(file, failed));

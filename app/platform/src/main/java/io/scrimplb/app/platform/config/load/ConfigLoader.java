@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -169,10 +170,12 @@ public final class ConfigLoader {
      * example, only one of {@code scrimp.yaml} and {@code scrimp.json} is loaded.
      */
     private Stream<Problem> unread(LoadRequest request, Optional<Path> file) {
-        if (file.isEmpty()
-                || request.file().isPresent()
+        if (request.file().isPresent()
                 || !environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
             return Stream.empty();
+        }
+        if (file.isEmpty()) {
+            return searchPath.stream().flatMap(ConfigLoader::misnamed);
         }
         Path read = file.get();
         return searchPath.stream()
@@ -184,6 +187,19 @@ public final class ConfigLoader {
                         "",
                         "is ignored, because " + read
                                 + " takes precedence; put all settings into one file, and delete the other"));
+    }
+
+    /** Reports the names that editors give to a file that was meant to be {@code wanted}. */
+    private static Stream<Problem> misnamed(Path wanted) {
+        String name = String.valueOf(wanted.getFileName());
+        int dot = name.lastIndexOf('.') + 1;
+        return Stream.of(
+                        name + ".txt",
+                        name.substring(0, dot) + name.substring(dot).toUpperCase(Locale.ROOT))
+                .map(wanted::resolveSibling)
+                .filter(Files::exists)
+                .map(other -> SettingProblem.VALUE_INVALID.at(
+                        new ValueOrigin.InFile(other.toString(), 0, 0), "", "is ignored; rename it to " + name));
     }
 
     /** Returns the file that {@link #load} would read, or empty if no file is specified or found. */
@@ -210,9 +226,20 @@ public final class ConfigLoader {
         return searchPath.stream().filter(Files::exists).findFirst();
     }
 
+    /**
+     * Returns whether a file is empty or has only comments. That can be an accident, so it counts as a missing file, which
+     * withdraws no protection. A pipe does not count, because it is empty whenever it is read again.
+     */
+    static boolean hasNoSettings(Path file) {
+        return Files.isRegularFile(file)
+                && SourceFile.read(file, ValueOrigin.DEFAULT, "", new ProblemList())
+                        .filter(text -> DocumentParser.hasNoContent(text, DocumentParser.isYaml(file.toString())))
+                        .isPresent();
+    }
+
     private Mapping fileLayer(
             Optional<Path> file, Optional<Role> role, Substitution substitution, ProblemList problems) {
-        if (file.isEmpty()) {
+        if (file.isEmpty() || hasNoSettings(file.get())) {
             return Mapping.empty(ValueOrigin.DEFAULT);
         }
         String name = file.get().toString();

@@ -19,6 +19,7 @@ import io.scrimplb.app.platform.config.LayerMerge;
 import io.scrimplb.app.platform.config.OriginalSections;
 import io.scrimplb.app.platform.config.file.SourceFile;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
+import io.scrimplb.io.Lookalikes;
 import io.scrimplb.membership.Role;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Reads configuration values from environment variables. For example, {@code SCRIMP_ADMIN_TOKEN} sets {@code
@@ -161,8 +163,7 @@ final class EnvironmentLayer {
         try {
             return SourceFile.read(
                             Path.of(fileName), origin, target.joined() + shown(fileName, target.secret()), problems)
-                    .map(text -> text.replaceFirst("\\r?\\n\\z", ""))
-                    .flatMap(text -> node(name, text, target));
+                    .flatMap(text -> fromText(name, text.strip(), target));
         } catch (InvalidPathException bad) {
             problems.add(
                     origin,
@@ -180,14 +181,44 @@ final class EnvironmentLayer {
         return secret && !PLAIN_PATH.matcher(fileName).lookingAt() ? "" : " (" + QuotedText.line(fileName) + ")";
     }
 
-    private Optional<ConfigNode> node(String name, String value, Target target) {
+    /** An empty file is refused, because an empty list of denied clients or of proxies would protect less. */
+    private Optional<ConfigNode> fromText(String name, String text, Target target) {
+        if (text.isEmpty()) {
+            problems.add(
+                    new ValueOrigin.Environment(name),
+                    target.joined(),
+                    "the file is empty; write the value into it, or unset the variable");
+            return Optional.empty();
+        }
+        return node(name, joinLines(text, target), target);
+    }
+
+    /** Lets the file for a list, such as one of users, have an entry in each line. */
+    private static String joinLines(String text, Target target) {
+        if (target.type() instanceof ListType<?> list
+                && EverydaySchema.isCommaSeparated(list)
+                && !text.startsWith("[")) {
+            return text.lines()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                    .collect(Collectors.joining(","));
+        }
+        return text;
+    }
+
+    private Optional<ConfigNode> node(String name, String written, Target target) {
         ValueOrigin origin = new ValueOrigin.Environment(name);
+        String value = written.strip();
+        Optional<String> stray = Lookalikes.around(value);
+        if (stray.isPresent()) {
+            problems.add(origin, target.joined(), "begins or ends with " + stray.get() + "; remove it");
+            return Optional.empty();
+        }
         boolean list = target.type() instanceof ListType<?>;
         boolean object = target.type() instanceof ObjectType
                 || target.type() instanceof MapType<?>
                 || (target.type() instanceof ListType<?> listType && listType.element() instanceof ObjectType);
-        boolean json =
-                value.stripLeading().startsWith("[") || value.stripLeading().startsWith("{");
+        boolean json = value.startsWith("[") || value.startsWith("{");
         boolean shorthand = target.type() instanceof ObjectType objectType
                 && objectType.shorthand().isPresent();
         if (!json && target.type() instanceof MapType<?> map && map.listed()) {

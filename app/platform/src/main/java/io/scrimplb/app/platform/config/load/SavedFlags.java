@@ -59,7 +59,9 @@ public final class SavedFlags {
         Mapping flags = request.overrides().over(loader.schema(), Mapping.empty(ValueOrigin.DEFAULT));
         String after;
         try {
-            DocumentEditor editor = new DocumentEditor(before, DocumentParser.isYaml(file.toString()));
+            boolean yaml = DocumentParser.isYaml(file.toString());
+            String document = DocumentParser.hasNoContent(before, yaml) ? (before + "\n{\n}\n").stripLeading() : before;
+            DocumentEditor editor = new DocumentEditor(document, yaml);
             checkKeepsProvider(editor, flags, wholeFile);
             for (Map.Entry<String, ConfigNode.Entry> flag : flags.entries().entrySet()) {
                 String key = flag.getKey();

@@ -15,6 +15,7 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.io.Lookalikes;
 import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import java.security.cert.X509Certificate;
@@ -45,6 +46,9 @@ public final class AuthSchema {
     private static final int MAX_GROUPS = 64;
 
     static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
+        if (Lookalikes.around(text).isPresent()) {
+            throw new BadValueException("is not a user name");
+        }
         if (text.matches("(?! )[^:\\p{Cntrl}]{1,128}(?<! )")) {
             return text;
         }
@@ -79,7 +83,9 @@ public final class AuthSchema {
     });
 
     public static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
-        if (text.equals(AuthSpec.EVERYBODY) || text.matches("[^@\\s*]{0,64}@[^@\\s*]{1,255}")) {
+        boolean isAddress = text.matches("[^@\\s*]{0,64}@[^@\\s*]{1,255}")
+                && Lookalikes.firstIn(text).isEmpty();
+        if (text.equals(AuthSpec.EVERYBODY) || isAddress) {
             return text.toLowerCase(Locale.ROOT);
         }
         throw new BadValueException(

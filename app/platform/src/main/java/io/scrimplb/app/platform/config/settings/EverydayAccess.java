@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
 import java.util.ArrayList;
@@ -182,5 +183,11 @@ public record EverydayAccess(
         ArrayNode lines = auth.arrayNode();
         auth.path("users").forEachEntry((user, hash) -> lines.add(user + ":" + hash.asText()));
         return lines;
+    }
+
+    /** Returns whether a problem is that a list of those who are admitted has no entry. */
+    public static boolean isEmptiedList(Problem problem) {
+        return problem.subject().name().matches("(.*\\.)?(password|allow|users|emails|groups)")
+                && problem.message().startsWith("is empty");
     }
 }

@@ -14,6 +14,7 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -95,6 +96,22 @@ public final class ProtectedPaths {
                 .noneMatch(key -> EverydayAccess.KEYS.contains(key.name()) && owner.has(key.key()))) {
             problems.add(
                     owner, KEY, "protects nothing by itself; set password, login or allow beside it, or remove it");
+        }
+    }
+
+    /** Refuses a path such as {@code /shop.example.com/admin} that begins with one of the application's own domains. */
+    public static void checkWithoutDomain(Values owner, List<String> domains, ProblemList problems) {
+        for (String path : owner.find(KEY).orElse(List.of())) {
+            String[] segments = path.split("/", 3);
+            if (segments[1].contains(".") && domains.contains(segments[1].toLowerCase(Locale.ROOT))) {
+                String meant = segments.length > 2 ? "/" + segments[2] : "/";
+                problems.add(
+                        owner,
+                        KEY,
+                        QuotedText.quote(path) + " begins with a domain of the application; write "
+                                + QuotedText.quote(meant)
+                                + ". If the URL really repeats the domain, use a filter with 'when'");
+            }
         }
     }
 
