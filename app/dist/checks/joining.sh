@@ -116,11 +116,10 @@ has_endpoint() { on server scrimp status | grep "$1" && prints Hello get --heade
 check_open_cluster() {
   rm "$(config environment)"
   quietly on server apt-get install -y "/home/admin/${deb##*/}"
-  quietly on server sh -c 'printf "%s\n" SCRIMP_BIND_ADDRESS=127.0.0.1 SCRIMP_PROVIDER=manual \
-    SCRIMP_PROVIDER_CONFIG_ADDRESSES=127.0.0.1 >/etc/scrimplb/environment'
+  quietly on server sh -c 'printf "%s\n" SCRIMP_BIND_ADDRESS=127.0.0.1 SCRIMP_OPEN_CLUSTER=true >/etc/scrimplb/environment'
   quietly on server systemctl enable --now scrimplb
   await "an answer of the open cluster" prints Hello get "$site/"
-  await "the warning of an open cluster" journal_has server scrimplb "cluster is open"
+  await "the log of an open cluster" journal_has server scrimplb "a backend joins with"
   await "the application whose file the purge has left" prints Hello get "$site:8700/"
   same "ports that others can reach" "80 8700" "$(open_ports)"
 
@@ -130,5 +129,5 @@ check_open_cluster() {
   quietly on server systemctl restart scrimplb
   await "an answer of the closed cluster" prints Hello get "$site/"
   has "a token" scrimp-token- "$(as_admin server sudo scrimp token create 2>&1)"
-  say "an open cluster on loopback warns, and can be closed"
+  say "an open cluster on loopback serves, and can be closed"
 }

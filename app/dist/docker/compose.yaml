@@ -6,7 +6,7 @@ services:
     pull_policy: never
     command: lb --docker
     env_file: [{path: .env, required: false}]
-    environment: ["SCRIMP_ADMIN_ADDRESS=scrimp-admin:9494", SCRIMP_GENERATE_ADMIN_TOKEN=true]
+    environment: ["SCRIMP_ADMIN_ADDRESS=scrimp-admin:9494"]
     ports: ["80:80", "443:443", "443:443/udp", "9999:9999", "127.0.0.1:9494:9494"]
     networks: {default: {}, published: {aliases: [scrimp-admin]}}
     volumes: ["data:/data", "./config:/config:ro", "/var/run/docker.sock:/var/run/docker.sock"]

@@ -294,7 +294,7 @@ def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], 
     for name, jar in jars.items():
         say(f"idle: {members} members of {name}")
         with ExitStack() as stack:
-            net = _Network(java, jar, stack, {"cluster-name": "bench"})
+            net = _Network(java, jar, stack, {"cluster-name": "bench", "open-cluster": True})
             first = net.member(1, "lb", 0, *joins)
             _until(lambda: net.get(1, "127.0.0.1:9494/healthz"), first)
             net.member(2, "lb", 0, *joins)

@@ -114,7 +114,7 @@ def _measure(stack: ExitStack, stage: Stage, ours: Ours) -> dict[str, str]:
         "static-backends": local,
     }
     group = cgroup.create(stack, _LIMIT_MB)
-    balancer = _start(stack, stage, ours, "lb", {"port": cluster, "provider": "dummy", **settings}, group)
+    balancer = _start(stack, stage, ours, "lb", {"port": cluster, "open-cluster": True, **settings}, group)
     announced = [{"name": "plain", "domains": [HOST], "listen-port": plain, "port": origin_port}]
     member = {"port": 0, "provider": "manual", "provider-config": {"addresses": [f"127.0.0.1:{cluster}"]}}
     backend = _start(stack, stage, ours, "backend", member | {"applications": announced}, None)

@@ -43,7 +43,6 @@ class _Installation:
         configuration = {
             "port": ports.free(),
             "admin-address": f"127.0.0.1:{ports.free()}",
-            "generate-admin-token": True,
             "allowed-listen-ports": [self._port],
             "application-config-dir": str(home / "apps.d"),
         }

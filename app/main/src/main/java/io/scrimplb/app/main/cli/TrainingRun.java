@@ -50,7 +50,7 @@ public final class TrainingRun {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         DefaultRoleRunner roles = new DefaultRoleRunner(nowhere);
         ScrimpProgram program = new ScrimpProgram(
-                roles, Map.of("SCRIMP_GENERATE_ADMIN_TOKEN", "true"), List.of(), nowhere, nowhere, () -> false);
+                roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
         program.run("--help");
         roles.prepare();
         WarmUp.loadClasses(file -> {

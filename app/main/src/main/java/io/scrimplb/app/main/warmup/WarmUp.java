@@ -188,7 +188,6 @@ public final class WarmUp implements AutoCloseable {
         ObjectNode config = cluster.deepCopy();
         if (commands.isPresent()) {
             Path applications = Files.createDirectory(directory.resolve("apps.d"));
-            config.put("generate-admin-token", true);
             config.put("application-config-dir", applications.toString());
         }
         try (LoadBalancer loadBalancer = LoadBalancer.start(
@@ -270,7 +269,7 @@ public final class WarmUp implements AutoCloseable {
         config.put("cluster-name", "scrimp-warm-up").put("provider", "file");
         config.putObject("provider-config")
                 .put("path", directory.resolve("seeds.json").toString());
-        return secured ? config.put("cluster-secret", ClusterSecret.generate().reveal()) : config;
+        return secured ? config.put("cluster-secret", ClusterSecret.generate().reveal()) : config.put("open-cluster", true);
     }
 
     private LoadedConfig loadBalancer(ObjectNode config, int port) throws IOException, ConfigException {

@@ -535,8 +535,7 @@ class ChaosIT {
     }
 
     private String ask(String host, String path) throws Exception {
-        // The time for an answer is not tested here, and the first scrape loads many classes.
-        return fabric.output(host, "curl", "-s", "-m", "" + PATIENCE.toSeconds(), "http://127.0.0.1:9494" + path);
+        return fabric.api(host, path);
     }
 
     /** The socket may be on a disk that only the load balancer's process has mounted. */

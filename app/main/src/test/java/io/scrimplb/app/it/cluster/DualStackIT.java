@@ -33,7 +33,7 @@ class DualStackIT {
         Fabric fabric = rig.closing(Fabric.createOrSkip());
         Path seeds = directory.resolve("seeds.json");
         Path file = Files.writeString(directory.resolve("scrimp.json"), """
-                {"provider": "file", "provider-config": {"path": "%s"}, "resolver": "ipv6"}
+                {"open-cluster": true, "provider": "file", "provider-config": {"path": "%s"}, "resolver": "ipv6"}
                 """.formatted(seeds));
         List<String> hosts = List.of("lb", "web");
         for (String host : hosts) {

@@ -266,7 +266,7 @@ class LateAddressIT {
                 .putArray("addresses")
                 .add(vpn("lb1"))
                 .add(vpn("lb2"));
-        return secured ? config.put("cluster-secret", Site.SECRET) : config;
+        return secured ? config.put("cluster-secret", Site.SECRET) : config.put("open-cluster", true);
     }
 
     private static ObjectNode withVirtualIp(ObjectNode config) {

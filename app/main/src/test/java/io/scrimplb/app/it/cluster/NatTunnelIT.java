@@ -112,7 +112,7 @@ class NatTunnelIT {
     }
 
     private String metrics(String host, int port) throws Exception {
-        return fabric.output(host, "curl", "-s", "-m", "10", "127.0.0.1:" + port + "/metrics");
+        return fabric.api(host, port, "/metrics");
     }
 
     @Test

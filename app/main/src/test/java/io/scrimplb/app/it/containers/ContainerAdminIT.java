@@ -42,7 +42,6 @@ class ContainerAdminIT {
                 .property("scrimp.bridged", true)
                 .environment("STATE_DIRECTORY", state.toString())
                 .environment("SCRIMP_ADMIN_ADDRESS", ADMIN + ":9494")
-                .environment("SCRIMP_GENERATE_ADMIN_TOKEN", "true")
                 .under(fabric.on("lb"))
                 .start()
                 .awaitLog("load balancer ready");

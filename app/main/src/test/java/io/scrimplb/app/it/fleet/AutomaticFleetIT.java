@@ -264,7 +264,7 @@ class AutomaticFleetIT {
 
     private String config(String name, String more) throws IOException {
         String text = """
-                {"cluster-name": "fleet", "admin-address": "0.0.0.0:9494", "admin-token": "%s",
+                {"cluster-name": "fleet", "open-cluster": true, "admin-address": "0.0.0.0:9494", "admin-token": "%s",
                  "provider": "manual", "provider-config": {"addresses": ["%s", "%s", "%s"]},
                  "load-balancer-config": {"store": {"type": "postgresql", "password": "%s",
                    "url": "jdbc:postgresql://%s:%d/scrimp?sslmode=disable", "timeout": "30s"} %s}}

@@ -287,7 +287,7 @@ class DnsIT {
         clusterPorts.add(Ports.any());
         Path file = Files.writeString(directory.resolve(name + ".json"), """
             {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:0",
-             "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%d"]},
+             "open-cluster": true, "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%d"]},
              "load-balancer-config": {"state-dir": "%s" %s}}
             """.formatted(
                         clusterPorts.get(clusterPorts.size() - 1),

@@ -80,7 +80,7 @@ class OrchestratorAloneIT {
 
         Path file = Files.writeString(directory.resolve("lb.json"), """
                 {"bind-address": "127.0.0.1", "port": %1$d, "admin-address": "off",
-                 "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%1$d"]},
+                 "open-cluster": true, "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%1$d"]},
                  "load-balancer-config": {"state-dir": "%2$s/lb",
                    "static-backends": [{"name": "shop", "address": ["127.0.0.1:%3$d"],
                                         "domains": ["shop.test"]}]}}

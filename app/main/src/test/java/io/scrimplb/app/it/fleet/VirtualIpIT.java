@@ -251,7 +251,7 @@ class VirtualIpIT {
 
     private Scrimp start(String host, String... more) throws Exception {
         Path file = Files.writeString(directory.resolve(host + ".json"), """
-            {"provider": "manual", "provider-config": {"addresses": ["%s:9999", "%s:9999"]},
+            {"open-cluster": true, "provider": "manual", "provider-config": {"addresses": ["%s:9999", "%s:9999"]},
              "load-balancer-config": {"state-dir": "%s", %s}}
             """.formatted(
                         address("lb1"), address("lb2"), directory.resolve(host), settings));

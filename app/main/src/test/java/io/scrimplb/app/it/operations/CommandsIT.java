@@ -39,10 +39,12 @@ class CommandsIT {
 
         rig.applications(fabric, "web", "hello=8081");
         launch("one", "lb", "--join", fabric.address(2))
+.environment("SCRIMP_OPEN_CLUSTER", "true")
                 .environment("SCRIMP_TLS_CHAIN_LOCATION", chain.toString())
                 .environment("SCRIMP_TLS_KEY_LOCATION", key.toString())
                 .start();
-        Scrimp two = launch("two", "lb", "--join", fabric.address(1)).start();
+        Scrimp two = launch("two", "lb", "--join", fabric.address(1))
+.environment("SCRIMP_OPEN_CLUSTER", "true").start();
         launch(
                         "web",
                         "backend",
@@ -66,7 +68,6 @@ class CommandsIT {
                         application -> assertThat(application)
                                 .contains("shop is down", "web:8082", "Start")
                                 .doesNotContain("blog"),
-                        open -> assertThat(open).contains("Anybody can join the cluster", "cluster-secret"),
                         certificate -> assertThat(certificate)
                                 .contains(
                                         "No certificate covers blog.example.com, shop.example.com",

@@ -216,7 +216,6 @@ class MistakesIT {
                         .matches("(?s)\\{.*\"address\"\\s*:\\s*\"127\\.0\\.0\\.1\".*}\\s*"));
         balancer.process().awaitLog("does not contain a valid list of load balancer addresses");
         assertThat(complaints(balancer.process()))
-                .filteredOn(line -> !line.contains("this cluster is open"))
                 .hasSize(1);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
         int port = Ports.listen();

@@ -62,11 +62,13 @@ public final class Admin {
 
     public HttpClientConnection.Reply get(String path) throws IOException {
         HttpClientConnection.Reply reply = getAnonymously(path);
-        if (!reply.headers().containsKey(SOCKET_HEADER)) {
+        // Only a client that may read learns why the process is not ready.
+        HttpClientConnection.Reply refusal = reply.status() == 503 ? getAnonymously("/metrics") : reply;
+        if (!refusal.headers().containsKey(SOCKET_HEADER)) {
             return reply;
         }
         return assertTimeoutPreemptively(PATIENCE, () -> {
-            try (InputStream response = getAtSocket(reply, path, "*/*")) {
+            try (InputStream response = getAtSocket(refusal, path, "*/*")) {
                 return HttpClientConnection.receive(response);
             }
         });

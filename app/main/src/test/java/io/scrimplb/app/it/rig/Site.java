@@ -51,6 +51,7 @@ public final class Site {
         config.put("bind-address", "127.0.0.1");
         config.put("port", 0);
         config.put("admin-address", "127.0.0.1:" + adminPort);
+        config.put("open-cluster", true);
         config.put("provider", "file");
         config.putObject("provider-config").put("path", seedFile().toString());
         return config;

@@ -71,15 +71,15 @@ class HostSystemIT {
     }
 
     @Test
-    void localUsersGetHealthAndMetricsButCannotReadTheApi() throws Exception {
+    void localUsersGetHealthButCannotReadMetricsOrTheApi() throws Exception {
         assumeTrue(shell("setpriv --reuid=4711 curl -V").awaitExit() == 0, "needs root, setpriv and curl");
         balancer().start();
         Waiting.until("it is ready", () -> answers(4711, "/readyz", 200));
 
-        for (String path : List.of("/api/v1/status", "/api/v1/applications", "/api/v1/events?/metrics")) {
+        for (String path : List.of("/api/v1/status", "/api/v1/applications", "/metrics")) {
             assertThat(answers(4711, path, 401)).as(path).isTrue();
         }
-        for (String path : List.of("/", "/healthz", "/metrics?name=x")) {
+        for (String path : List.of("/", "/healthz")) {
             assertThat(answers(4711, path, 200)).as(path).isTrue();
         }
         assertThat(answers(0, "/api/v1/status", 401)).isTrue();

@@ -51,8 +51,7 @@ class OneMachineIT {
         start(fabric, "first", "lb", "--app", "blog=3000," + HOST).awaitLog("load balancer ready");
         Waiting.until("the own application", () -> get(fabric, "first", HOST).equals("blog"));
 
-        // With the secret and the address of the machine, it has no tunnel.
-        start(fabric, "first", "backend", "--join", fabric.address(1), "--app", "shop=3001,shop.test");
+        start(fabric, "first", "backend", "--tunnel=off", "--join", fabric.address(1), "--app", "shop=3001,shop.test");
         Waiting.until(
                 "the application of the backend",
                 () -> get(fabric, "first", "shop.test").equals("shop"));

@@ -75,7 +75,7 @@ final class LoadBalancerTest {
     private LoadedConfig member(String name) throws Exception {
         return load(Files.writeString(directory.resolve(name + ".json"), """
                 {"bind-address": "127.0.0.1", "port": 0, "admin-address": "127.0.0.1:0",
-                 "provider": "file", "provider-config": {"path": "%s"},
+                 "open-cluster": true, "provider": "file", "provider-config": {"path": "%s"},
                  "load-balancer-config": {"state-dir": "%s"}}""".formatted(
                         directory.resolve("seeds.json"), directory.resolve(name))));
     }

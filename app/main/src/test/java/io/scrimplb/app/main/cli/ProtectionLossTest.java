@@ -74,7 +74,7 @@ class ProtectionLossTest {
             file = directory.resolve(fileName + ".yaml");
             apps = Files.createDirectories(directory.resolve(name + ".d"));
             Files.writeString(file, """
-                    {bind-address: 127.0.0.1, port: 0, provider: file, provider-config: {path: %s},
+                    {bind-address: 127.0.0.1, port: 0, open-cluster: true, provider: file, provider-config: {path: %s},
                      admin-address: "127.0.0.1:%d", admin-token: %s, backend-config: {application-config-dir: %s},
                      load-balancer-config: {state-dir: %s %s}}""".formatted(
                             directory.resolve("seeds"), adminPort, TOKEN, apps, directory.resolve(name), more));

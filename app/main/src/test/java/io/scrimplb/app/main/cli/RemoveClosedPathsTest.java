@@ -174,7 +174,7 @@ class RemoveClosedPathsTest {
     }
 
     private String member(String cluster) {
-        return "bind-address: 127.0.0.1, port: 0, cluster-name: %s, provider: file, provider-config: {path: %s}"
+        return "bind-address: 127.0.0.1, port: 0, cluster-name: %s, open-cluster: true, provider: file, provider-config: {path: %s}"
                 .formatted(cluster, directory.resolve(cluster + ".seeds"));
     }
 

@@ -52,7 +52,7 @@ class BadInputTest {
                                 + "x".repeat(4096) + "\"}}}}]}}",
                         "1:39 filters[0]: the headers that this filter writes are longer than 4 KiB"),
                 arguments(
-                        "{\"bind-address\": \"203.0.113.7\", \"provider\": \"dummy\"}",
+                        "{\"bind-address\": \"203.0.113.7\", \"open-cluster\": true}",
                         "1:18 bind-address: 203.0.113.7 is a public address, and without a cluster secret anybody"
                                 + " could join: set cluster-secret ('scrimp config secret' prints one), or use a private"
                                 + " or VPN address"),
@@ -134,10 +134,6 @@ class BadInputTest {
                 arguments(
                         "{\"admin-address\": \"9494\"}",
                         "1:19 admin-address: must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not \"9494\""),
-                arguments(
-                        "{\"admin-address\": \"0.0.0.0:9494\"}",
-                        "1:19 admin-address: other machines can reach 0.0.0.0:9494; set admin-token too, or use"
-                                + " 127.0.0.1"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-period\": \"5\"}}",
                         "1:42 push-period: must be a duration with a unit, such as 500ms, 5s,"

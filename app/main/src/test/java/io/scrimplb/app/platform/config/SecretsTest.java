@@ -353,15 +353,15 @@ class SecretsTest {
     @CsvSource(delimiter = '|', textBlock = """
                     JOIN_TOKEN     | 203.0.113.7           |                                | AUTO
                     JOIN_TOKEN     | 203.0.113.7           | TUNNEL=off                     | OFF
-                    CLUSTER_SECRET | 203.0.113.7           |                                | OFF
+                    CLUSTER_SECRET | 203.0.113.7           |                                | AUTO
                     CLUSTER_SECRET |                       |                                | AUTO
                     CLUSTER_SECRET | localhost             |                                | AUTO
                     CLUSTER_SECRET | 127.0.0.1:9998,[::1]  |                                | AUTO
-                    CLUSTER_SECRET | localhost,10.0.0.2    |                                | OFF
-                    CLUSTER_SECRET | localhost             | BIND_ADDRESS=10.0.0.1          | OFF
+                    CLUSTER_SECRET | localhost,10.0.0.2    |                                | AUTO
+                    CLUSTER_SECRET | localhost             | BIND_ADDRESS=10.0.0.1          | AUTO
                     CLUSTER_SECRET | localhost             | TUNNEL=off                     | OFF
                     """)
-    void autoIsTheDefaultWithATokenAndBesideTheLoadBalancer(
+    void autoIsTheDefaultWithATokenOrTheSecret(
             String credential, @Nullable String join, @Nullable String setting, TunnelMode expected) throws Exception {
         Loading loading = backend()
                 .flags(new Overrides(

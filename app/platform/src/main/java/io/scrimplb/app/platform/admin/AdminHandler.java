@@ -36,9 +36,12 @@ final class AdminHandler {
     /** Passed to public resources instead of the real URI, because they take no query parameters. */
     private static final URI NO_QUERY = URI.create("/");
 
+    /**
+     * These need no token on this machine. A probe keeps polling while we are down, and could leak its token to any
+     * process that takes our port.
+     */
     private static final Set<String> HEALTH_CHECKS = Set.of("/healthz", "/readyz");
 
-    private static final String METRICS = "/metrics";
 
     /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
@@ -109,12 +112,12 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        boolean localCheck = reads && !forwarded && isOpenOnLoopback(path) && isOnThisMachine(client);
+        boolean localCheck = reads && !forwarded && HEALTH_CHECKS.contains(path) && isOnThisMachine(client);
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
         Caller caller = !everybody
                 ? identify(request, client, forwarded)
-                : reads && path.equals(Resource.SESSION)
+                : localCheck || (reads && path.equals(Resource.SESSION))
                         ? identifyIfPossible(request, client, forwarded)
                         : stranger(client);
         // Report an unknown path only after authentication, so that anonymous clients cannot discover resources.
@@ -145,14 +148,6 @@ final class AdminHandler {
                                 headers)));
     }
 
-    /**
-     * Health checks never need a token on this machine. A probe keeps polling while we are down, and could leak its
-     * token to any process that takes our port.
-     */
-    private boolean isOpenOnLoopback(String path) {
-        return HEALTH_CHECKS.contains(path) || (path.equals(METRICS) && !authentication.hasAdminToken());
-    }
-
     /** A container's health check connects to the container's own address, if the server listens only there. */
     private static boolean isOnThisMachine(InetAddress client) {
         return client.isLoopbackAddress() || (ContainerBridges.IS_BRIDGED && HostAddresses.isLocal(client));
@@ -172,13 +167,16 @@ final class AdminHandler {
      * Creates the 401 error for a request without a token. A local client learns the path of the Unix socket, so that a
      * command that does not know the state directory can retry there.
      */
-    private RequestRefusedException missingToken(boolean forwarded) {
+    private RequestRefusedException missingToken(boolean isLocal) {
         RequestRefusedException refusal = Authentication.unauthorized(
-                "log in, or send a token from 'scrimp token create' (Authorization: Bearer …); "
-                        + (published
-                                ? "the admin-token is accepted only at the admin address"
-                                : "only the Unix socket needs no token"));
-        return forwarded ? refusal : new RequestRefusedException(withSocketIfRefused(refusal.reply()));
+                published
+                        ? "log in, or send a token from 'scrimp token create' (Authorization: Bearer …); the admin-token is"
+                                + " accepted only at the admin address"
+                        : "a token is missing (Authorization: Bearer …); use the admin-token, which by default is in"
+                                + " admin-lb/token or admin-backend/token in the state directory, or for a load balancer"
+                                + " a token from 'scrimp token create --role viewer'. Prometheus reads it from the file"
+                                + " in authorization.credentials_file");
+        return isLocal ? new RequestRefusedException(withSocketIfRefused(refusal.reply())) : refusal;
     }
 
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
@@ -191,12 +189,12 @@ final class AdminHandler {
                     : refusal;
         }
         if (caller.equals(Caller.ANONYMOUS)) {
-            throw missingToken(forwarded);
+            throw missingToken(!forwarded && isOnThisMachine(client));
         }
         if (forwarded && caller.isAtSocket()) {
             throw new RequestRefusedException(
                     403,
-                    "requests forwarded by a proxy require a token; set admin-token and send that token with the request");
+                    "requests forwarded by a proxy require a token; send the admin-token to the admin address");
         }
         return caller;
     }

@@ -86,9 +86,9 @@ public final class AdminServer implements AutoCloseable {
      * @param address the address to bind; port 0 selects an ephemeral port
      * @param adminToken the bearer token for full access
      * @param tokens additional API tokens
-     * @throws StartException if it is not a loopback address and there is no token, or if it cannot be bound
+     * @throws StartException if it cannot be bound
      */
-    public void listen(InetSocketAddress address, @Nullable String adminToken, ApiTokens tokens) throws StartException {
+    public void listen(InetSocketAddress address, String adminToken, ApiTokens tokens) throws StartException {
         InetAddress host = address.getAddress();
         String shown = address.getHostString() + ":" + address.getPort();
         if (host == null) {
@@ -97,15 +97,9 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + ": the name cannot be resolved; give an address of this machine, such as"
                             + " 127.0.0.1, or \"off\"");
         }
-        String token = adminToken == null || adminToken.isBlank() ? null : adminToken;
-        if (!host.isLoopbackAddress() && token == null) {
-            throw new StartException(
-                    StartException.Kind.CONFIGURATION,
-                    "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
-        }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
         ServerBootstrap bootstrap =
-                bootstrap(token, Caller.ANONYMOUS, tokens, guard).channel(NioServerSocketChannel.class);
+                bootstrap(adminToken, Caller.ANONYMOUS, tokens, guard).channel(NioServerSocketChannel.class);
         ChannelFuture bound = bind(bootstrap, address);
         if (!bound.isSuccess()) {
             String reason = String.valueOf(bound.cause().getMessage());

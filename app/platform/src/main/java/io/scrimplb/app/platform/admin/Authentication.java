@@ -35,8 +35,8 @@ final class Authentication {
     /**
      * Creates the authenticator.
      *
-     * @param adminToken the token that grants full access, or null if none is configured
-     * @param withoutToken the identity given to anonymous clients when {@code adminToken} is null. This is {@link
+     * @param adminToken the token that grants full access, or null at the Unix socket and at the console's domain
+     * @param withoutToken the identity given to clients without a token. This is {@link
      *     Caller#ANONYMOUS}, except at the Unix socket
      * @param tokens verifies API tokens
      */
@@ -58,19 +58,15 @@ final class Authentication {
      * Identifies the sender of a request.
      *
      * @param authorization the values of all {@code Authorization} headers
-     * @throws RequestRefusedException if a required token is missing or wrong, or if an API token is invalid
+     * @throws RequestRefusedException if the token is wrong or invalid
      */
     Caller identify(List<String> authorization, InetAddress client) throws RequestRefusedException {
         Optional<String> shown = token(authorization);
         if (shown.isPresent() && shown.get().startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             return ofToken(shown.get(), client);
         }
-        if (adminToken == null) {
+        if (adminToken == null || shown.isEmpty()) {
             return withoutToken;
-        }
-        if (shown.isEmpty()) {
-            throw unauthorized(
-                    "a token is missing (Authorization: Bearer …); use the admin-token, or a token from 'scrimp token create'");
         }
         if (guessable && wrong.tooMany(client)) {
             throw tooMany();
@@ -82,10 +78,6 @@ final class Authentication {
             throw failed(client, "the admin-token is wrong");
         }
         return Caller.ADMIN;
-    }
-
-    boolean hasAdminToken() {
-        return adminToken != null;
     }
 
     private Caller ofToken(String text, InetAddress client) throws RequestRefusedException {

@@ -47,7 +47,7 @@ final class BuiltInPages {
         SharedPage status = shared("/api/v1/status", "application/json", sources.status());
         List<Page> pages = new ArrayList<>(List.of(
                 new Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
-                new Page("GET", "/readyz", Access.READ, request -> make(request.path(), this::ready)),
+                new Page("GET", "/readyz", Access.READ, request -> make(request.path(), () -> ready(request.caller()))),
                 new Page("GET", "/metrics", Access.READ, request -> metrics),
                 new Page("GET", "/api/v1/status", Access.READ, request -> status)));
         List<Resource> resources = new ArrayList<>(sources.resources());
@@ -118,8 +118,12 @@ final class BuiltInPages {
         }
     }
 
-    private Reply ready() {
+    /** The reasons name machines and addresses, so a client without a token does not get them. */
+    private Reply ready(Caller caller) {
         List<String> reasons = sources.notReady().get();
-        return reasons.isEmpty() ? Reply.text(200, "ready") : Reply.text(503, String.join("\n", reasons));
+        if (reasons.isEmpty()) {
+            return Reply.text(200, "ready");
+        }
+        return Reply.text(503, caller.access().allows(Access.READ, true) ? String.join("\n", reasons) : "not ready");
     }
 }

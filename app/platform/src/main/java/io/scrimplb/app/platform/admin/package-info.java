@@ -3,7 +3,7 @@
  * Resource} and {@link AdminSources}.
  *
  * <p>The server is meant for operators and their tools. The API needs a token or the Unix socket. On a loopback
- * address, health checks need no token, and metrics need one only if an admin token is set.
+ * address, only health checks need no token.
  *
  * <p>{@link AdminHandler} checks each request using {@link Authentication}, {@link HostGuard} and {@link OriginGuard}.
  * {@link ConnectionLimits} and {@link ResourceWorkers} protect against overload.

@@ -81,7 +81,7 @@ public final class ConfigFlags {
                 "MODE",
                 "on",
                 "Receives requests through an encrypted tunnel that this backend opens. MODE is"
-                        + " 'on', 'off' or 'auto'. With a join token the default is 'auto', which prefers a direct connection"
+                        + " 'on', 'off' or 'auto'. The default is 'auto', which prefers a direct connection"
                         + " within a private network");
         return this;
     }

@@ -50,6 +50,7 @@ public final class ClusterBootstrap {
 
     private static final Duration LOCAL_PAUSE = Duration.ofMillis(100);
     private static final String PROVIDER = "provider";
+    private static final String OPEN_CLUSTER = "open-cluster";
 
     private ClusterBootstrap() {}
 
@@ -72,17 +73,37 @@ public final class ClusterBootstrap {
                     .findFirst();
             return with(loaded, before.isPresent() ? before.get() : redeem(invitation, config, role, directory));
         }
+        if (role == Role.LOAD_BALANCER) {
+            return foundOrRejoin(loaded, saved, directory);
+        }
         Optional<SavedCredential> own = saved.stream()
-                .filter(credential ->
-                        role == Role.BACKEND ? !credential.addresses().isEmpty() : credential.isComplete())
+                .filter(credential -> !credential.addresses().isEmpty())
+                .findFirst();
+        return own.isPresent() ? with(loaded, own.get()) : besideLoadBalancer(loaded);
+    }
+
+    private static LoadedConfig foundOrRejoin(LoadedConfig loaded, List<SavedCredential> saved, StateDirectory directory)
+            throws StartException {
+        ScrimpConfig config = loaded.config();
+        var inherited = new InheritedOpenCluster(config.loadBalancer().tls().statePath());
+        if (loaded.isSet(OPEN_CLUSTER)) {
+            inherited.end();
+        }
+        Optional<SavedCredential> own = saved.stream()
+                .filter(credential -> credential.isComplete() && applies(credential, config))
                 .findFirst();
         if (own.isPresent()) {
             return with(loaded, own.get());
         }
-        if (role == Role.BACKEND) {
-            return besideLoadBalancer(loaded);
-        }
-        return loaded.isSet(PROVIDER) || hasRunOpen(loaded, saved) ? loaded : with(loaded, generate(config, directory));
+        boolean staysOpen = !loaded.isSet(OPEN_CLUSTER)
+                && (loaded.isSet(PROVIDER) || loaded.file().isPresent())
+                && inherited.exists(config.cluster());
+        return config.cluster().open() || staysOpen ? loaded : with(loaded, generate(config, directory));
+    }
+
+    /** An operator may ask for an open cluster after a first start has generated a secret. */
+    private static boolean applies(SavedCredential credential, ScrimpConfig config) {
+        return !(config.cluster().open() && credential.origin().equals(SavedCredential.GENERATED));
     }
 
     /**
@@ -115,26 +136,6 @@ public final class ClusterBootstrap {
                 .or(() -> Optional.of(configured));
     }
 
-    /**
-     * Returns whether this load balancer last ran without a cluster secret. If so, generating a secret now could lock
-     * out the existing backends.
-     */
-    private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
-        var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
-        try {
-            // Each run saves a hash of its cluster name and secret. No secret is configured now, so a matching hash
-            // means that the previous run had none either.
-            String mark = Json.parse(files.read("backends.json").orElse("{}"))
-                    .path("cluster")
-                    .asText();
-            return loaded.file().isPresent()
-                    && saved.isEmpty()
-                    && mark.equals(ClusterSetup.mark(loaded.config().cluster()).text());
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     private static SavedCredential generate(ScrimpConfig config, StateDirectory directory) throws StartException {
         SavedCredential made = SavedCredential.of(
                         SavedCredential.GENERATED, config.cluster().name())
@@ -162,7 +163,7 @@ public final class ClusterBootstrap {
         }
         return SavedCredential.readIfAllowed(SavedCredential.directory(state, Role.LOAD_BALANCER)).stream()
                 .findFirst()
-                .filter(SavedCredential::isComplete);
+                .filter(credential -> credential.isComplete() && applies(credential, config));
     }
 
     private static LoadedConfig besideLoadBalancer(LoadedConfig loaded) throws StartException {

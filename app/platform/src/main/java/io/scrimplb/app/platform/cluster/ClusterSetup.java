@@ -199,11 +199,8 @@ public final class ClusterSetup {
      */
     public static void logJoinCommand(ClusterConfig config, InetSocketAddress self) {
         String address = AddressText.of(self);
-        if (!config.secured()) {
-            boolean alone = self.getAddress().isLoopbackAddress()
-                    && config.bindAddress().isEmpty();
-            log.warn(ClusterConfig.OPEN_WARNING
-                    + (alone ? "; this machine has no private address, so only local backends can join" : ""));
+        if (!config.secured() && !config.open()) {
+            log.warn(ClusterConfig.OPEN_WARNING + ", or keep it open with 'open-cluster: true'");
         }
         log.info(
                 "load balancer ready: cluster \"{}\" at {}; {}",

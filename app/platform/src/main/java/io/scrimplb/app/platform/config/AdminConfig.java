@@ -5,15 +5,13 @@ import io.scrimplb.membership.Role;
 import java.util.Optional;
 
 /**
- * The settings of the admin server, which serves health checks, metrics and the API. A token is required unless the
- * server listens on a loopback address.
+ * The settings of the admin server, which serves health checks, metrics and the API.
  *
  * @param address the address to listen on, or empty for the default
  * @param off whether the server is disabled
- * @param token the token that clients must send
- * @param generatesToken whether to generate a token if none is set
+ * @param token the token that clients must send, or empty to generate one
  */
-public record AdminConfig(Optional<HostPort> address, boolean off, Optional<String> token, boolean generatesToken) {
+public record AdminConfig(Optional<HostPort> address, boolean off, Optional<String> token) {
 
     /** Setting {@code admin-address} to this value disables the admin address. */
     public static final String OFF = "off";

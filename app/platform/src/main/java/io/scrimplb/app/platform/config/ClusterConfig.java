@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param advertiseAddress the address at which other members reach this member and its applications, for use behind NAT
  *     or in a container
  * @param advertisePort the port at which other members reach this member, or 0 for the bound port
+ * @param open whether the operator has asked for a cluster without a secret
  */
 public record ClusterConfig(
         Optional<InetAddress> bindAddress,
@@ -32,7 +33,8 @@ public record ClusterConfig(
         Optional<JoinToken> joinToken,
         Optional<Invitation> invitation,
         Optional<InetAddress> advertiseAddress,
-        int advertisePort) {
+        int advertisePort,
+        boolean open) {
     /** The default cluster port of a load balancer. Also used when a seed address has no port. */
     public static final int LOAD_BALANCER_PORT = 9999;
     /** The default cluster port of a backend. Each role has its own default, so that both can run on one machine. */
@@ -68,12 +70,8 @@ public record ClusterConfig(
                 savedToken,
                 Optional.empty(),
                 advertiseAddress,
-                advertisePort);
-    }
-
-    /** Returns whether this member joins as a backend with a token instead of the secret. */
-    public boolean invited() {
-        return joinToken().isPresent();
+                advertisePort,
+                open);
     }
 
     /** Leaves out the secrets, because records may be logged. */

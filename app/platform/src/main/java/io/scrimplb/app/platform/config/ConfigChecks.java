@@ -42,7 +42,7 @@ public final class ConfigChecks {
         checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
         checkAdmin(root, role);
         new SecretChecks(problems).check(root, role);
-        checkBindAddress(root, ScrimpSchema.BIND_ADDRESS, SecretChecks.isClosed(root));
+        checkBindAddress(root, ScrimpSchema.BIND_ADDRESS, SecretChecks.isClosed(root, role));
         root.find(ScrimpSchema.ADVERTISE_ADDRESS)
                 .filter(address -> address.isAnyLocalAddress() || address.isMulticastAddress())
                 .ifPresent(address -> problems.add(
@@ -114,16 +114,6 @@ public final class ConfigChecks {
                     "is a client token from 'scrimp token create', which the server accepts without any"
                             + " configuration; remove this key. If you also want a fixed token with full access,"
                             + " set this key to the output of 'scrimp config secret'");
-        }
-        Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
-        if (address.isPresent()
-                && !NetworkTypes.isLoopback(address.get().host())
-                && !root.has(ScrimpSchema.ADMIN_TOKEN)
-                && !root.is(ScrimpSchema.GENERATE_ADMIN_TOKEN, on -> on)) {
-            problems.add(
-                    root,
-                    ScrimpSchema.ADMIN_ADDRESS,
-                    "other machines can reach " + address.get() + "; set admin-token too, or use 127.0.0.1");
         }
     }
 

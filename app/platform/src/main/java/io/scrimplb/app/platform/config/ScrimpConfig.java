@@ -40,34 +40,10 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns the tunnel mode for the given role. For backends, see {@link #tunnel()}.
-     *
-     * <p>A load balancer uses tunnels to share its local applications with other load balancers. This requires a
-     * cluster secret and defaults to {@code auto}.
-     */
-    public TunnelMode tunnel(Role role) {
-        if (role == Role.BACKEND) {
-            return tunnel();
-        }
-        return cluster.secured() ? backend.configuredTunnel().orElse(TunnelMode.AUTO) : TunnelMode.OFF;
-    }
-
-    /**
-     * Returns this backend's tunnel mode. A tunnel lets a backend receive requests over its own outgoing connection.
-     *
-     * <p>The default is {@code off}. It is {@code auto} in two cases where direct connections may fail:
-     *
-     * <ul>
-     * <li>The backend joined with a token, and may be on a private network.
-     * <li>The backend joined a secured cluster through localhost, and its applications may listen only on loopback.
-     * </ul>
+     * Returns the tunnel mode. A tunnel lets a backend receive requests over its own outgoing connection, and lets a load
+     * balancer share its applications with the others. It needs a secret or a token.
      */
     public TunnelMode tunnel() {
-        boolean besideLoadBalancer = cluster.secured()
-                && cluster.bindAddress().isEmpty()
-                && cluster.advertiseAddress().isEmpty()
-                && seedSource.namesOnlyThisMachine();
-        return backend.configuredTunnel()
-                .orElse(cluster.invited() || besideLoadBalancer ? TunnelMode.AUTO : TunnelMode.OFF);
+        return cluster.secured() ? backend.configuredTunnel().orElse(TunnelMode.AUTO) : TunnelMode.OFF;
     }
 }

@@ -59,9 +59,16 @@ public final class ScrimpSchema {
                     "cluster-secret",
                     SecretChecks.SECRET,
                     "Secret shared by all members, used to authenticate them and to encrypt cluster"
-                            + " traffic. Default: the secret stored in state-dir. A load balancer generates that"
-                            + " secret if neither 'provider' nor --join is set.")
+                            + " traffic. Default: the secret stored in state-dir. The first load balancer"
+                            + " generates that secret.")
             .masked();
+    static final Key<Boolean> OPEN_CLUSTER = Key.of(
+                    "open-cluster",
+                    ScalarTypes.BOOLEAN,
+                    "Runs a load balancer without a secret, unless it has a cluster-secret or was invited. Anybody on"
+                            + " its private network can then join and take over any domain.")
+            .defaultsTo("false");
+
     static final Key<String> PREVIOUS_CLUSTER_SECRET = Key.of(
                     "previous-cluster-secret",
                     SecretChecks.SECRET,
@@ -122,15 +129,13 @@ public final class ScrimpSchema {
     static final Key<String> ADMIN_TOKEN = Key.of(
                     "admin-token",
                     ScalarTypes.TEXT,
-                    "Bearer token that clients of the admin address must send. Required unless admin-address is"
-                            + " loopback.")
+                    "Bearer token that clients of the admin address must send. Default: a generated token, which is in"
+ + " admin-lb/token or admin-backend/token in the state directory.")
             .masked();
     static final Key<Boolean> GENERATE_ADMIN_TOKEN = Key.of(
                     "generate-admin-token",
                     ScalarTypes.BOOLEAN,
-                    "If admin-token is not set, generates a token and stores it in the state directory."
-                            + " The systemd units of the Debian package enable this.")
-            .defaultsTo("false");
+                    "Has no effect, because a token is always generated if admin-token is not set.");
 
     static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
             "application-config-dir",
@@ -159,11 +164,8 @@ public final class ScrimpSchema {
             ScalarTypes.choice("mode", TunnelMode.class),
             "Whether requests reach this backend through encrypted connections that it opens to the load"
                     + " balancers. 'on' always uses these tunnels. 'auto' uses them unless the load balancer can"
-                    + " reach the backend over a private network. Requires cluster-secret or join-token. The"
-                    + " default is 'auto' for a backend with a join-token, and for a load balancer's own"
-                    + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only a"
-                    + " load balancer on the same machine and sets neither bind-address nor advertise-address."
-                    + " Otherwise the default is 'off'.");
+                    + " reach the backend over a private network. Default: 'auto', or 'off' in a cluster without a"
+ + " secret, where tunnels are not possible.");
 
     /** The keys that every member needs to join the cluster and to be administered. */
     public static final List<Key<?>> MEMBER = List.of(
@@ -172,6 +174,7 @@ public final class ScrimpSchema {
             PORT,
             CLUSTER_NAME,
             CLUSTER_SECRET,
+            OPEN_CLUSTER,
             PREVIOUS_CLUSTER_SECRET,
             ALLOW_WEAK_SECRET,
             JOIN_TOKEN,
@@ -220,7 +223,7 @@ public final class ScrimpSchema {
                 .orElse(loadBalancer + " (load balancer), " + backend + " (backend)");
     }
 
-    private static Optional<Role> role(Values root) {
+    static Optional<Role> role(Values root) {
         return root.find(LB).map(lb -> lb ? Role.LOAD_BALANCER : Role.BACKEND);
     }
 
@@ -238,7 +241,8 @@ public final class ScrimpSchema {
                         root.find(JOIN_TOKEN),
                         root.find(INVITATION),
                         root.find(ADVERTISE_ADDRESS),
-                        root.need(ADVERTISE_PORT)),
+                        root.need(ADVERTISE_PORT),
+ root.need(OPEN_CLUSTER)),
                 new SeedSourceConfig(
                         root.need(PROVIDER),
                         ProviderSchema.toJson(root.need(PROVIDER), root.find(PROVIDER_CONFIG)),
@@ -246,8 +250,7 @@ public final class ScrimpSchema {
                 new AdminConfig(
                         admin.flatMap(address -> address),
                         admin.isPresent() && admin.get().isEmpty(),
-                        root.find(ADMIN_TOKEN),
-                        root.need(GENERATE_ADMIN_TOKEN)),
+                        root.find(ADMIN_TOKEN)),
                 loadBalancer,
                 new BackendConfig(
                         root.find(APPLICATION_CONFIG_DIR),

@@ -68,7 +68,7 @@ public final class SecretChecks {
                     "is set without cluster-secret; rename this key to cluster-secret. A previous"
                             + " secret is needed only while you change secrets");
         }
-        if (!isClosed(root)
+        if (!isClosed(root, role)
                 && role.equals(Optional.of(Role.BACKEND))
                 && root.is(ScrimpSchema.TUNNEL, mode -> mode != TunnelMode.OFF)) {
             problems.add(
@@ -97,13 +97,16 @@ public final class SecretChecks {
     }
 
     /**
-     * Returns whether members must authenticate to join the cluster. The cluster is open only if the configuration has
-     * a seed provider but no secret, token or invitation.
+     * Returns whether members must authenticate to join the cluster. Without a secret, token or invitation, a load balancer
+     * is open only on request, and a backend if it has a seed provider.
      */
-    static boolean isClosed(Values root) {
-        return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
-                        .anyMatch(root::has)
-                || !root.has(ScrimpSchema.PROVIDER);
+    static boolean isClosed(Values root, Optional<Role> role) {
+        boolean hasCredential = Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
+                .anyMatch(root::has);
+        boolean open = role.or(() -> ScrimpSchema.role(root)).equals(Optional.of(Role.BACKEND))
+                ? root.has(ScrimpSchema.PROVIDER)
+                : root.is(ScrimpSchema.OPEN_CLUSTER, on -> on);
+        return hasCredential || !open;
     }
 
     /**

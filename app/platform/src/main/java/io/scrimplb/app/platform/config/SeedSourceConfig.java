@@ -16,16 +16,6 @@ import java.util.regex.Pattern;
  *     AddressResolver}
  */
 public record SeedSourceConfig(String provider, ObjectNode providerConfig, String resolver) {
-    private static final Pattern LOOPBACK = Pattern.compile("(localhost|127(\\.[0-9]+){3}|\\[::1])(:[0-9]+)?|::1");
-
-    /** Returns whether there are no seeds, or only loopback seeds. */
-    boolean namesOnlyThisMachine() {
-        List<String> seeds = new ArrayList<>(providerConfig.findValuesAsText("ip"));
-        providerConfig.path("addresses").forEach(address -> seeds.add(address.asText()));
-        return provider.equals("dummy")
-                || (provider.equals("manual") && seeds.stream().allMatch(LOOPBACK.asMatchPredicate()));
-    }
-
     /** Omits {@code providerConfig}, which may contain a secret such as an access token. */
     @Override
     public String toString() {

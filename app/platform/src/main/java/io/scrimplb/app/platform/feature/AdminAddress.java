@@ -87,7 +87,7 @@ public final class AdminAddress implements Feature {
         AdminServer server = new AdminServer(pages.get());
         running = Optional.of(server);
         if (wanted.isPresent()) {
-            String token = token().orElse(null);
+            String token = token();
             var unused = Objects.requireNonNull(lateAddresses)
                     .use(
                             wanted.get().host(),
@@ -131,26 +131,24 @@ public final class AdminAddress implements Feature {
      * Returns the configured or generated admin token.
      *
      * <p>If the token file cannot be written, returns a throwaway random token, which keeps the admin API locked.
-     * Returning empty would disable authentication.
      */
-    private Optional<String> token() {
-        AdminConfig config = all.admin();
-        Optional<String> configured = config.token().filter(token -> !token.isBlank());
-        if (configured.isPresent() || !config.generatesToken()) {
-            return configured;
+    private String token() {
+        Optional<String> configured = all.admin().token().filter(token -> !token.isBlank());
+        if (configured.isPresent()) {
+            return configured.get();
         }
         Supplier<String> fresh = () -> ClusterSecret.generate().reveal();
         try {
             AdminSocket own = socket.orElseThrow(() -> new IOException("there is no state directory"));
             String token = own.token(fresh);
             log.info("the admin address requires the token stored in {}", own.tokenFile());
-            return Optional.of(token);
+            return token;
         } catch (IOException e) {
             log.warn(
                     "the generated admin token cannot be saved ({}), so nobody can look it up to use the admin"
                             + " address; set admin-token yourself",
                     IoErrorText.text(e));
-            return Optional.of(fresh.get());
+            return fresh.get();
         }
     }
 
@@ -175,7 +173,7 @@ public final class AdminAddress implements Feature {
         claimed.ifPresent(AdminSocket::close);
     }
 
-    private InetSocketAddress bind(AdminServer server, HostPort wanted, @Nullable String token)
+    private InetSocketAddress bind(AdminServer server, HostPort wanted, String token)
             throws MissingException, StartException {
         AdminConfig config = all.admin();
         int range = role == Role.BACKEND && config.address().isEmpty() ? BACKEND_PORT_RANGE : 0;

@@ -137,10 +137,10 @@ class AdminConnectionTest {
     @CsvSource({
         "/healthz, 127.0.0.1, 200",
         "/healthz, 192.0.2.1, 401",
-        "/metrics, 127.0.0.1, 200",
+        "/metrics, 127.0.0.1, 401",
         "/metrics, 192.0.2.1, 401"
     })
-    void onlyThisMachineReadsHealthAndMetricsWithoutAToken(String path, String client, int status) {
+    void onlyThisMachineReadsHealthWithoutAToken(String path, String client, int status) {
         var noToken = new Authentication(
                 null,
                 Caller.ANONYMOUS,

@@ -167,10 +167,11 @@ class AdminServerTest {
     }
 
     @Test
-    void readinessNamesWhatIsMissing() throws Exception {
-        start(null);
+    void readinessNamesWhatIsMissingOnlyToAClientWithAToken() throws Exception {
+        start(TOKEN);
         notReady.add("listener 80 is not bound");
-        assertThat(get("/readyz"))
+        assertThat(get("/readyz")).extracting(Answer::status, Answer::body).containsExactly(503, "not ready\n");
+        assertThat(get("/readyz", BEARER))
                 .extracting(Answer::status, Answer::body)
                 .containsExactly(503, "listener 80 is not bound\n");
         notReady.clear();
@@ -179,8 +180,8 @@ class AdminServerTest {
 
     @Test
     void metricsArePrometheusText() throws Exception {
-        start(null);
-        Answer answer = get("/metrics");
+        start(TOKEN);
+        Answer answer = get("/metrics", BEARER);
         assertThat(answer.body()).isEqualTo("scrimp_routes 3.0\n");
         assertThat(answer.head()).containsIgnoringCase("Content-type: text/plain; version=0.0.4");
     }
@@ -317,16 +318,6 @@ class AdminServerTest {
     }
 
     @Test
-    void aPublicAddressNeedsAToken() {
-        InetSocketAddress open = new InetSocketAddress("0.0.0.0", 0);
-        assertThatThrownBy(() -> TestAdminServer.start(open, null, List::of, sources()))
-                .isInstanceOf(StartException.class)
-                .hasMessageContaining("admin-token")
-                .message()
-                .doesNotContain("\n");
-    }
-
-    @Test
     void aPublicAddressAcceptsAnyHostNameWithTheToken() throws Exception {
         server = TestAdminServer.start(new InetSocketAddress("0.0.0.0", 0), "t", List::of, sources());
         assertThat(ask("GET", "/metrics", "Host: lb.example.com", "Authorization: Bearer t")
@@ -408,7 +399,7 @@ class AdminServerTest {
             for (Answer answer :
                     List.of(get(path), put(path, "{}"), put(path, "{}", "Authorization: Bearer invented"))) {
                 assertThat(answer.status()).as(path).isEqualTo(401);
-                assertThat(answer.body()).contains("send a token", "Unix socket");
+                assertThat(answer.body()).contains("admin-token");
             }
         }
     }

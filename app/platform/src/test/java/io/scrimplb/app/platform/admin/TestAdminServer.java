@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.admin;
 
+import io.scrimplb.membership.trust.ClusterSecret;
 import static io.scrimplb.testing.Patience.NEVER;
 
 import io.scrimplb.app.platform.process.StartException;
@@ -25,7 +26,7 @@ public final class TestAdminServer {
             throws StartException {
         AdminServer server = new AdminServer(sources, timeouts);
         try {
-            server.listen(address, token, tokens);
+            server.listen(address, token == null ? ClusterSecret.generate().reveal() : token, tokens);
             return server;
         } catch (StartException e) {
             server.close();

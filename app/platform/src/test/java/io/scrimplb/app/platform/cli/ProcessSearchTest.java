@@ -170,7 +170,7 @@ class ProcessSearchTest {
 
     @Test
     void aGeneratedTokenClosesTheAddressAndStaysAfterARestart() throws Exception {
-        LoadedConfig config = file("lb", "{\"admin-address\": \"127.0.0.1:0\", \"generate-admin-token\": true}");
+        LoadedConfig config = file("lb", "{\"admin-address\": \"127.0.0.1:0\"}");
         start("lb", Role.LOAD_BALANCER, config).close();
         String token = Files.readString(state.resolve("admin-lb/token")).strip();
 
@@ -178,7 +178,7 @@ class ProcessSearchTest {
                 "127.0.0.1",
                 start("lb", Role.LOAD_BALANCER, config).address().orElseThrow().getPort());
 
-        assertThat(who(AdminClient.named(address, Optional.empty())).status()).isEqualTo(401);
+        assertThat(who(AdminClient.named(address, Optional.of("wrong"))).status()).isEqualTo(401);
         assertThat(who(AdminClient.named(address, Optional.of(token))).body()).isEqualTo("lb");
     }
 
@@ -267,7 +267,6 @@ class ProcessSearchTest {
     void aProcessWithAnUnusableStateDirectoryDoesNotAdviseSudo() throws Exception {
         LoadedConfig open = file("open", "{\"admin-address\": \"127.0.0.1:0\"}");
         LoadedConfig guarded = file("guarded", "{\"admin-address\": \"127.0.0.1:0\", \"admin-token\": \"secret\"}");
-        assertThat(refusal(guarded)).contains("with sudo");
 
         state = Files.createFile(state.resolve("not-a-directory"));
 

@@ -1,5 +1,9 @@
 package io.scrimplb.app.platform.cluster;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
+import io.scrimplb.app.platform.process.state.StateFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,6 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterBootstrapTest {
+    private static final String PROVIDER = "\"provider\": \"dummy\",";
+    private static final String OPEN = "\"open-cluster\": true,";
+    private static final String SECRET = "\"cluster-secret\": \"kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc\",";
+
     @TempDir
     Path directory;
 
@@ -40,6 +48,7 @@ class ClusterBootstrapTest {
     }
 
     private void hasRun(ScrimpConfig config) throws IOException {
+        new StateFormat(directory, Role.LOAD_BALANCER).write(StateFormat.Mark.of(StateFormat.CURRENT));
         new StateDirectory(directory)
                 .below(SavedStates.DIRECTORY)
                 .write(
@@ -56,12 +65,49 @@ class ClusterBootstrapTest {
     }
 
     @Test
-    void aFileWithAProviderOrOneThatHasRunOpenStaysOpen() throws Exception {
-        ScrimpConfig open = start("\"provider\": \"dummy\",");
+    void aNewClusterWithAProviderGetsASecret() throws Exception {
+        assertThat(start(PROVIDER).cluster().secured()).isTrue();
+    }
+
+    @Test
+    void aNewClusterIsOpenOnlyWhileItsFileSaysSo() throws Exception {
+        Optional<ClusterSecret> generated = start(PROVIDER).cluster().secret();
+
+        ScrimpConfig open = start(PROVIDER + OPEN);
         hasRun(open);
 
         assertThat(open.cluster().secured()).isFalse();
+        assertThat(ClusterBootstrap.presentSecret(open)).isEmpty();
+        assertThat(start(PROVIDER).cluster().secret()).isPresent().isEqualTo(generated);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void anOpenClusterOfAnEarlierFormatStaysOpenDuringAndAfterTheUpgrade(int format) throws Exception {
+        hasRun(start(PROVIDER + OPEN));
+        new StateFormat(directory, Role.LOAD_BALANCER).write(StateFormat.Mark.of(format));
+
+        assertThat(start(PROVIDER).cluster().secured()).as("lb --replace").isFalse();
+        new StateUpgrade(directory, Role.LOAD_BALANCER).run();
+        assertThat(start(PROVIDER).cluster().secured()).isFalse();
         assertThat(start("").cluster().secured()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {OPEN, SECRET, "\"open-cluster\": false,"})
+    void anUpgradedOpenClusterDoesNotOpenAgainWhenItLosesItsSetting(String setting) throws Exception {
+        hasRun(start(PROVIDER + OPEN));
+        new StateFormat(directory, Role.LOAD_BALANCER).write(StateFormat.Mark.of(2));
+        new StateUpgrade(directory, Role.LOAD_BALANCER).run();
+
+        hasRun(start(PROVIDER + setting));
+
+        assertThat(start(PROVIDER).cluster().secured()).isTrue();
+    }
+
+    @Test
+    void aSecretClosesAClusterThatIsOpenByName() throws Exception {
+        assertThat(start(PROVIDER + OPEN + SECRET).cluster().secured()).isTrue();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
+import io.scrimplb.app.platform.config.ClusterConfig;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -183,14 +184,9 @@ public final class ClusterMembership implements Feature {
 
     private List<Problem> problems() {
         List<Problem> found = new ArrayList<>();
-        ClusterAddress place = bound;
-
-        if (place != null
-                && membership != null
-                && !loaded.config().cluster().secured()
-                && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
-            found.add(
-                    RoutingProblem.CLUSTER_OPEN.about(loaded.config().cluster().name()));
+        ClusterConfig cluster = loaded.config().cluster();
+        if (!cluster.secured() && !cluster.open()) {
+            found.add(RoutingProblem.CLUSTER_OPEN.about(cluster.name()));
         }
         published()
                 .flatMap(SeedPublisher.Status::lastError)

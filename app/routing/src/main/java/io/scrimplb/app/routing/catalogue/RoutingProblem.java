@@ -390,7 +390,8 @@ public enum RoutingProblem implements ProblemCode {
                     "cluster-secret",
                     "Anybody can join the cluster",
                     "The cluster has no secret, so anyone who can reach its port can join and take over any domain.",
-                    "Set the same cluster-secret on all members and restart them. 'scrimp config secret' generates one.")
+                    "Set the same cluster-secret on all members and restart them. 'scrimp config secret' generates one."
+ + " To keep the cluster open, set 'open-cluster: true' on each load balancer and restart it.")
             .withCondition("open")),
     SEED_NOT_PUBLISHED(warning(
                     "seeds",

@@ -32,6 +32,6 @@ public record ParentsConfig(
      * tunnel.
      */
     public TunnelMode tunnel() {
-        return configuredTunnel.orElse(cluster.invited() ? TunnelMode.AUTO : TunnelMode.OFF);
+        return configuredTunnel.orElse(cluster.secured() ? TunnelMode.AUTO : TunnelMode.OFF);
     }
 }

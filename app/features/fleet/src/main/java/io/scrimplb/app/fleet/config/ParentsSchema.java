@@ -82,7 +82,7 @@ public final class ParentsSchema implements ConfigSection {
             ScalarTypes.choice("mode", TunnelMode.class),
             "Whether this load balancer opens an encrypted tunnel to receive requests from the"
                     + " parents. Works like a backend's 'tunnel' setting. Requires join-token or cluster-secret."
-                    + " Default: 'auto' with a join-token, otherwise 'off'.");
+                    + " Default: 'auto' with either, otherwise 'off'.");
 
     static final Key<Values> PARENTS = Key.of(
             "parents",
@@ -151,7 +151,7 @@ public final class ParentsSchema implements ConfigSection {
                         parents.find(JOIN_TOKEN),
                         Optional.empty(),
                         parents.find(ADVERTISE_ADDRESS),
-                        0),
+                        0, false),
                 new SeedSourceConfig(
                         parents.need(PROVIDER),
                         ProviderSchema.toJson(parents.need(PROVIDER), parents.find(PROVIDER_CONFIG)),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.config;
 
+import io.scrimplb.membership.TunnelMode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.fleet.FleetModule;
@@ -53,6 +54,18 @@ class ParentsSchemaTest {
         assertThat(loaded.toString()).doesNotContain(token);
         assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("parents.provider-config.token"))
                 .isTrue();
+    }
+
+    @Test
+    void aChildWithTheSecretOrATokenHasTheTunnelModeAuto() throws Exception {
+        assertThat(tunnel(parents(MANUAL).with("SCRIMP_PARENTS_CLUSTER_SECRET", secret.reveal())))
+                .isEqualTo(TunnelMode.AUTO);
+        assertThat(tunnel(parents(MANUAL).with("SCRIMP_PARENTS_JOIN_TOKEN", token))).isEqualTo(TunnelMode.AUTO);
+        assertThat(tunnel(parents(MANUAL))).isEqualTo(TunnelMode.OFF);
+    }
+
+    private static TunnelMode tunnel(Loading child) throws Exception {
+        return child.load().config().loadBalancer().section(ParentsConfig.class).orElseThrow().tunnel();
     }
 
     @Test

@@ -69,7 +69,7 @@ public final class HostedApplications {
             DirectoryServers.Provider directories,
             Metrics metrics) {
         ScrimpConfig config = loaded.config();
-        TunnelMode tunnel = config.tunnel(role);
+        TunnelMode tunnel = config.tunnel();
         Optional<InetAddress> advertised = config.cluster().advertiseAddress();
         this.role = role;
         this.files = files;
