@@ -49,6 +49,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -341,6 +342,11 @@ public final class ProxyEngine implements ProxyServer {
      */
     public void refuseEndpoints(Predicate<InetSocketAddress> adminAddresses) {
         loops.dialer().refuse(adminAddresses);
+    }
+
+    /** Returns a TCP or UDP endpoint on loopback whose clients are refused, because it would see them come from there. */
+    public Optional<InetSocketAddress> endpointWithoutSource() {
+        return loops.dialer().endpointWithoutSource();
     }
 
     /**

@@ -222,12 +222,16 @@ final class SeedDiagnosis {
             case SECRET_WANTED ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "the cluster there has a cluster-secret and this member has none",
- invite() + (role == Role.BACKEND ? ", or set its join-token to the output of 'scrimp token create'" : founding)));
+                        invite()
+                                + (role == Role.BACKEND
+                                        ? ", or set its join-token to the output of 'scrimp token create'"
+                                        : founding)));
             case NO_SECRET ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "the cluster there has no cluster-secret and this member has one",
                         "set the same cluster-secret on all members"
- + (role == Role.BACKEND ? "" : ", or join the open cluster with 'open-cluster: true'") + founding));
+                                + (role == Role.BACKEND ? "" : ", or join the open cluster with 'open-cluster: true'")
+                                + founding));
             case OTHER_SECRET ->
                 Optional.of(Kind.JOIN_REFUSED.of(
                         "a member with another cluster-secret answers there",

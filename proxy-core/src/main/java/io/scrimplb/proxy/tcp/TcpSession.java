@@ -283,7 +283,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                                 connectTimeout,
                                 header,
                                 endpoint.state().local(),
-                                ClientAddresses.clientKey(client)),
+                                ClientAddresses.clientKey(client),
+                                header == null && !to.hasAllowList()),
                         begin,
                         cause -> {
                             if (race.end(endpoint.state()) != null) {

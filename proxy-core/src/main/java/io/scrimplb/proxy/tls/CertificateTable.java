@@ -3,7 +3,6 @@ package io.scrimplb.proxy.tls;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -105,10 +104,10 @@ public final class CertificateTable {
         first = certificates.isEmpty() ? null : certificates.get(0);
         for (ServerCertificate certificate : certificates) {
             // Clients that ask for an unknown host get the first site's certificate. That site may have both an EC and
-            // an RSA certificate, so collect all of them.
+            // an RSA certificate, so collect those that reveal no further name.
+            List<String> names = List.copyOf(certificate.names());
             if (certificate == first
-                    || !Collections.disjoint(
-                            certificate.names(), certificates.get(0).names())) {
+                    || (!names.isEmpty() && certificates.get(0).names().containsAll(names))) {
                 fallback = fallback.with(certificate);
             }
         }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Connects one UDP flow to its endpoint, through either a connected socket or a tunnel stream. Links are opened by
  * {@link Dialer}, are not reusable, and are confined to one event loop.
  */
+@ChannelHandler.Sharable
 public final class DatagramLink extends ChannelInboundHandlerAdapter {
     /**
      * Callbacks for a link. They may be invoked synchronously from the method that causes them, but never after the
@@ -63,7 +65,12 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     private final Events events;
     private Map<InetSocketAddress, DatagramLink> bySource = Map.of();
     private @Nullable InetSocketAddress source;
-    private @Nullable Channel channel;
+    private volatile @Nullable Channel channel;
+    private @Nullable InetSocketAddress endpoint;
+
+    /** See {@link #addSecondSocket}. */
+    private @Nullable Channel second;
+
     private boolean open;
     private boolean ended;
 
@@ -77,10 +84,53 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
      * @param links a shared index for finding links by their local socket address. This link keeps its own entry up to
      *     date
      */
-    void use(Channel carrying, Map<InetSocketAddress, DatagramLink> links) {
+    void use(Channel carrying, InetSocketAddress to, Map<InetSocketAddress, DatagramLink> links) {
+        endpoint = to;
         channel = carrying;
         bySource = links;
         carrying.pipeline().addLast(this);
+    }
+
+    /**
+     * A server on this machine that listens on all addresses replies from the address that it replies to, and a socket
+     * that is connected to loopback drops such a reply. So a second socket with the same local address and port is
+     * connected there. The socket that gets the first reply is kept. One unconnected socket would not notice a closed port.
+     */
+    void addSecondSocket(DatagramChannel socket) {
+        Channel first = channel();
+        InetSocketAddress peer = secondPeer();
+        second = socket;
+        socket.pipeline().addLast(this);
+        // Only now that the first socket has its port, because the system may give two such sockets the same free port.
+        first.config().setOption(ChannelOption.SO_REUSEADDR, true);
+        socket.config().setReuseAddress(true);
+        first.eventLoop().register(socket);
+        socket.connect(peer, first.localAddress()).addListener(done -> {
+            if (!done.isSuccess()) {
+                keepOnly(first);
+            }
+        });
+    }
+
+    /** Returns the endpoint's port at the address from which this link sends. */
+    InetSocketAddress secondPeer() {
+        return new InetSocketAddress(
+                ((InetSocketAddress) channel().localAddress()).getAddress(),
+                endpoint().getPort());
+    }
+
+    private void keepOnly(Channel kept) {
+        Channel other = kept.equals(second) ? channel : second;
+        channel = kept;
+        second = null;
+        if (other != null) {
+            other.pipeline().remove(this);
+            other.close();
+        }
+    }
+
+    InetSocketAddress endpoint() {
+        return Objects.requireNonNull(endpoint);
     }
 
     void opened() {
@@ -165,6 +215,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         if (open && channel instanceof DatagramChannel socket) {
             socket.config().setAutoRead(on);
         }
+        if (second != null) {
+            second.config().setAutoRead(on);
+        }
     }
 
     /**
@@ -192,6 +245,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
      *     socket open for a while
      */
     public void close(boolean goesOn) {
+        if (second != null) {
+            keepOnly(channel());
+        }
         Channel closing = ended ? null : channel;
         ended = true;
         open = false;
@@ -208,6 +264,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf datagram = message instanceof DatagramPacket packet ? packet.content() : (ByteBuf) message;
         try {
+            if (second != null) {
+                keepOnly(ctx.channel());
+            }
             if (open) {
                 events.received(datagram);
             }

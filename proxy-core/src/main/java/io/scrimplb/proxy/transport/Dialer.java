@@ -13,6 +13,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramChannel;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -57,15 +58,15 @@ import org.slf4j.LoggerFactory;
 public final class Dialer implements LocalEndpoint.Finder {
     /** Creates channels through a proxy's tunnels. Each channel connects to a {@link TunnelAddress}. Thread-safe. */
     public interface Tunnels {
-        /** Creates a tunnel channel for a {@linkplain Dial#client client}, which the caller must register with the loop. */
-        Channel newChannel(Loop loop, long client);
+        /** Creates a tunnel channel, which the caller must register with the loop. */
+        Channel newChannel(Loop loop, Dial dial);
 
         /**
          * Creates an unregistered tunnel channel for a UDP flow, with a {@link DatagramLink.Carrier}.
          *
          * @param flow see {@link Dialer#link}
          */
-        Channel newFlow(Loop loop, InetSocketAddress endpoint, long flow);
+        Channel newFlow(Loop loop, Dial dial, long flow);
 
         /** Whether a tunnel leads to this host now. */
         boolean isOpen(InetAddress host);
@@ -94,6 +95,7 @@ public final class Dialer implements LocalEndpoint.Finder {
     private static final Logger log = LoggerFactory.getLogger(Dialer.class);
 
     private final SocketApi api;
+    private final SourceAddresses sources = new SourceAddresses();
     private final AtomicLong shortageLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
     /** The open sockets. */
@@ -207,8 +209,7 @@ public final class Dialer implements LocalEndpoint.Finder {
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(socket, dial.endpoint()))
                         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 0)
                 : streams(through, loop, dial);
-        ChannelFuture connecting = client.handler(refuses(dial.endpoint()) ? new Refusal(first) : first)
-                .connect(dial.endpoint());
+        ChannelFuture connecting = start(client, dial, first);
         if (through == null && connecting instanceof ChannelPromise pending) {
             failAfter(loop, dial.timeout(), pending);
         }
@@ -216,6 +217,7 @@ public final class Dialer implements LocalEndpoint.Finder {
             loop.tick();
             Throwable cause = done.cause();
             if (cause != null) {
+                reconsiderSource(dial, cause);
                 logShortage(dial.endpoint(), cause);
                 failed.accept(cause);
             } else if (through == null) {
@@ -232,6 +234,43 @@ public final class Dialer implements LocalEndpoint.Finder {
             }
         });
         return connecting;
+    }
+
+    private ChannelFuture start(Bootstrap client, Dial dial, ChannelHandler first) {
+        InetSocketAddress source;
+        try {
+            source = sourceFor(dial);
+        } catch (IOException refused) {
+            return client.handler(new Refusal(first, refused)).connect(dial.endpoint());
+        }
+        if (source != null && api == SocketApi.EPOLL) {
+            // Otherwise the port would be reserved for all endpoints, and for a minute after the connection has ended.
+            client.option(EpollChannelOption.IP_BIND_ADDRESS_NO_PORT, true);
+        }
+        return client.handler(first).connect(dial.endpoint(), source);
+    }
+
+    /**
+     * Returns the local address to bind, or null for any.
+     *
+     * @throws IOException if the connection must not be made
+     */
+    private @Nullable InetSocketAddress sourceFor(Dial dial) throws IOException {
+        if (refuses(dial.endpoint())) {
+            throw new ConnectFailures.AdminAddressException();
+        }
+        return dial.forStranger() && tunnelsTo(dial.endpoint()) == null ? sources.choose(dial.endpoint()) : null;
+    }
+
+    private void reconsiderSource(Dial dial, Throwable cause) {
+        if (dial.forStranger() && ConnectFailures.noLocalPort(cause)) {
+            sources.forget();
+        }
+    }
+
+    /** Returns an endpoint on loopback to which strangers were recently refused, for lack of another source address. */
+    public Optional<InetSocketAddress> endpointWithoutSource() {
+        return sources.refused();
     }
 
     /** Replaces Netty's connect timeout, which does not follow the loop's clock. Netty closes the socket on failure. */
@@ -289,14 +328,18 @@ public final class Dialer implements LocalEndpoint.Finder {
      */
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
-        if (refuses(endpoint)) {
-            link.fail(new ConnectFailures.AdminAddressException());
+        InetSocketAddress source;
+        try {
+            source = sourceFor(dial);
+        } catch (IOException refused) {
+            logShortage(endpoint, refused);
+            link.fail(refused);
             return;
         }
         Tunnels through = tunnelsTo(endpoint);
         Channel channel;
         try {
-            channel = through == null ? api.newDatagram() : through.newFlow(loop, endpoint, flow);
+            channel = through == null ? api.newDatagram() : through.newFlow(loop, dial, flow);
         } catch (ChannelException e) {
             IOException cause = new IOException(SocketApi.reason(e));
             logShortage(endpoint, cause);
@@ -307,14 +350,30 @@ public final class Dialer implements LocalEndpoint.Finder {
         register(
                 loop,
                 channel,
+                endpoint,
                 link,
-                () -> channel.connect(endpoint).addListener(done -> {
+                () -> channel.connect(endpoint, source).addListener(done -> {
                     if (done.isSuccess()) {
-                        link.opened();
+                        open(loop, link, source != null);
                     } else {
+                        reconsiderSource(dial, done.cause());
                         link.fail(done.cause());
                     }
                 }));
+    }
+
+    /** @param hasChosenSource whether the link leads to a server on this machine from an address of our choice */
+    private void open(Loop loop, DatagramLink link, boolean hasChosenSource) {
+        if (hasChosenSource && !link.secondPeer().equals(link.channel().remoteAddress())) {
+            try {
+                DatagramChannel second = api.newDatagram();
+                loop.datagrams().prepare(second);
+                link.addSecondSocket(second);
+            } catch (ChannelException e) {
+                link.fail(new IOException(SocketApi.reason(e)));
+            }
+        }
+        link.opened();
     }
 
     /**
@@ -325,20 +384,25 @@ public final class Dialer implements LocalEndpoint.Finder {
      */
     public void adopt(Loop loop, int descriptor, InetSocketAddress endpoint, DatagramLink link) {
         DatagramChannel socket = new EpollDatagramChannel(descriptor);
-        register(loop, socket, link, () -> {
-            if (endpoint.equals(socket.remoteAddress()) && !refuses(endpoint)) {
-                link.opened();
+        register(loop, socket, endpoint, link, () -> {
+            InetSocketAddress own = socket.localAddress();
+            boolean hasChosenSource =
+                    own != null && !own.getAddress().isLoopbackAddress() && sources.isOwn(endpoint.getAddress());
+            boolean fits = endpoint.equals(socket.remoteAddress())
+                    || (hasChosenSource && link.secondPeer().equals(socket.remoteAddress()));
+            if (fits && !refuses(endpoint)) {
+                open(loop, link, hasChosenSource);
             } else {
                 link.fail(new IOException("the inherited socket is not usable"));
             }
         });
     }
 
-    private void register(Loop loop, Channel channel, DatagramLink link, Runnable next) {
+    private void register(Loop loop, Channel channel, InetSocketAddress endpoint, DatagramLink link, Runnable next) {
         if (channel instanceof DatagramChannel socket) {
             loop.datagrams().prepare(socket);
         }
-        link.use(channel, flows);
+        link.use(channel, endpoint, flows);
         loop.executor().register(channel).addListener(done -> {
             if (done.isSuccess()) {
                 next.run();
@@ -375,10 +439,8 @@ public final class Dialer implements LocalEndpoint.Finder {
                 socket.close();
             }
         });
-        flows.values().stream().map(DatagramLink::channel).forEach(socket -> {
-            if (socket instanceof DatagramChannel
-                    && socket.remoteAddress() instanceof InetSocketAddress to
-                    && endpoints.contains(to)) {
+        flows.values().forEach(link -> {
+            if (link.channel() instanceof DatagramChannel socket && endpoints.contains(link.endpoint())) {
                 socket.close();
             }
         });
@@ -445,7 +507,7 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     private static Bootstrap streams(Tunnels through, Loop loop, Dial dial) {
-        ChannelFactory<Channel> channels = () -> through.newChannel(loop, dial.client());
+        ChannelFactory<Channel> channels = () -> through.newChannel(loop, dial);
         return common(loop, dial.timeout()).channelFactory(channels);
     }
 
@@ -482,8 +544,10 @@ public final class Dialer implements LocalEndpoint.Finder {
     /** Fails a connection attempt as if the endpoint had refused it. */
     private static final class Refusal extends ChannelOutboundHandlerAdapter {
         private final ChannelHandler next;
+        private final IOException reason;
 
-        Refusal(ChannelHandler next) {
+        Refusal(ChannelHandler next, IOException reason) {
+            this.reason = reason;
             this.next = next;
         }
 
@@ -495,7 +559,7 @@ public final class Dialer implements LocalEndpoint.Finder {
         @Override
         public void connect(
                 ChannelHandlerContext ctx, SocketAddress remote, SocketAddress local, ChannelPromise promise) {
-            promise.setFailure(new ConnectFailures.AdminAddressException());
+            promise.setFailure(reason);
         }
     }
 

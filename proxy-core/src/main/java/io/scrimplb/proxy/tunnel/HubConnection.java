@@ -83,6 +83,9 @@ final class HubConnection extends TunnelConnection {
                 .method(target.method())
                 .authority(target.authority())
                 .setInt(CLIENT_FIELD, stream.clientNumber());
+        if (stream.isForStranger()) {
+            head.setBoolean(STRANGER_FIELD, true);
+        }
         writer.writeHead(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
         stream.begin(add(id));
         if (id >= MANY_STREAMS) {

@@ -150,7 +150,8 @@ final class SpokeConnection extends TunnelConnection {
             return;
         }
         long flow = head.getLong(DatagramFrames.FLOW_FIELD, 0);
-        unopened.put(stream, () -> open(streamId, target, flow));
+        boolean stranger = head.contains(STRANGER_FIELD);
+        unopened.put(stream, () -> open(streamId, target, flow, stranger));
         if (!openingScheduled) {
             openingScheduled = true;
             loop.executor().execute(this::openBatch);
@@ -208,12 +209,12 @@ final class SpokeConnection extends TunnelConnection {
     }
 
     /** @param target the requested target, or null if it was malformed */
-    private void open(int streamId, @Nullable TunnelTarget target, long flow) {
+    private void open(int streamId, @Nullable TunnelTarget target, long flow, boolean stranger) {
         Destination to = target == null ? Destination.NONE : destinations.apply(target);
         if (target != null && target.udp()) {
-            relay(streamId, new SpokeFlows.Key(target, flow), to);
+            relay(streamId, new SpokeFlows.Key(target, flow, stranger), to);
         } else if (to instanceof Destination.Sockets sockets) {
-            connect(streamId, sockets.addresses(), TunnelConnectError.NOT_ANNOUNCED);
+            connect(streamId, sockets.addresses(), stranger, TunnelConnectError.NOT_ANNOUNCED);
         } else if (to instanceof Destination.Listener listener) {
             handOver(streamId, listener);
         }
@@ -312,7 +313,8 @@ final class SpokeConnection extends TunnelConnection {
      *
      * @param otherwise the error to send to the load balancer if no address is left to try
      */
-    private void connect(int streamId, List<InetSocketAddress> addresses, TunnelConnectError otherwise) {
+    private void connect(
+            int streamId, List<InetSocketAddress> addresses, boolean stranger, TunnelConnectError otherwise) {
         if (wanted(streamId) == null) {
             return;
         }
@@ -324,10 +326,11 @@ final class SpokeConnection extends TunnelConnection {
                 .connectCancellable(
                         loop,
                         new Dial(
-                                addresses.get(0),
-                                connectTimeout,
-                                null,
-                                loops.dialer().find(addresses.get(0)).orElse(null)),
+                                        addresses.get(0),
+                                        connectTimeout,
+                                        null,
+                                        loops.dialer().find(addresses.get(0)).orElse(null))
+                                .withStranger(stranger),
                         new Application(streamId, addresses.get(0)),
                         cause -> {
                             // Try the next address. If all fail, report a refusal in preference to a timeout. A timeout
@@ -337,6 +340,7 @@ final class SpokeConnection extends TunnelConnection {
                             connect(
                                     streamId,
                                     addresses.subList(1, addresses.size()),
+                                    stranger,
                                     silent ? TunnelConnectError.SILENT : TunnelConnectError.REFUSED);
                         });
         if (wanted(streamId) != null) {

@@ -49,7 +49,7 @@ final class SpokeFlows {
      *
      * @param number the flow ID chosen by the load balancer
      */
-    record Key(TunnelTarget target, long number) {}
+    record Key(TunnelTarget target, long number, boolean forStranger) {}
 
     private final EventLoops loops;
     private final Duration connectTimeout;
@@ -137,7 +137,8 @@ final class SpokeFlows {
 
         private void connect() {
             link = new DatagramLink(this);
-            loops.dialer().link(loop, new Dial(to.addresses().get(tried++), connectTimeout, null), 0, link);
+            Dial dial = new Dial(to.addresses().get(tried++), connectTimeout, null).withStranger(key.forStranger());
+            loops.dialer().link(loop, dial, 0, link);
         }
 
         private void send(ByteBuf datagram) {

@@ -46,6 +46,9 @@ abstract class TunnelConnection {
      */
     static final String CLIENT_FIELD = "client";
 
+    /** The request header that is present if the backend must not connect from loopback; see {@code Dial#forStranger}. */
+    static final String STRANGER_FIELD = "stranger";
+
     /**
      * Number of connections per tunnel. With several connections, a lost packet or large download delays only some of
      * the requests.

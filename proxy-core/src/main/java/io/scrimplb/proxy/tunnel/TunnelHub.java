@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tunnel;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
@@ -167,16 +168,16 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     @Override
-    public Channel newChannel(Loop loop, long client) {
-        StreamChannel stream = new StreamChannel(loop, (channel, endpoint) -> open(channel, endpoint, false, 0));
-        stream.borrowFor(client);
+    public Channel newChannel(Loop loop, Dial dial) {
+        StreamChannel stream = new StreamChannel(loop, (channel, endpoint) -> open(channel, dial, false, 0));
+        stream.borrowFor(dial.client());
         return stream;
     }
 
     @Override
-    public Channel newFlow(Loop loop, InetSocketAddress endpoint, long flow) {
-        Channel stream = new StreamChannel(loop, (channel, to) -> open(channel, to, true, flow));
-        HubTunnel tunnel = tunnels.get(TunnelAddress.backendOf(endpoint.getAddress()));
+    public Channel newFlow(Loop loop, Dial dial, long flow) {
+        Channel stream = new StreamChannel(loop, (channel, to) -> open(channel, dial, true, flow));
+        HubTunnel tunnel = tunnels.get(TunnelAddress.backendOf(dial.endpoint().getAddress()));
         Ends ends = tunnel == null ? null : tunnel.ends();
         boolean onThisHost = ends != null
                 && (ends.remote().isLoopbackAddress() || ends.remote().equals(ends.local()));
@@ -185,9 +186,11 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         return stream;
     }
 
-    private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint, boolean udp, long flow) {
+    private TunnelStream open(StreamChannel channel, Dial dial, boolean udp, long flow) {
+        InetSocketAddress endpoint = dial.endpoint();
         TunnelStream stream = new TunnelStream(channel, loopOr(channel.eventLoop()));
         stream.setFlow(flow);
+        stream.setForStranger(dial.forStranger());
         stream.setClientNumber(channel.clientNumber());
         run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
         return stream;

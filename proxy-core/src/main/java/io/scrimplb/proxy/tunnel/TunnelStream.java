@@ -28,6 +28,7 @@ final class TunnelStream {
     private volatile boolean waited;
     private TunnelTarget target = new TunnelTarget(0, 0);
     private long flow;
+    private boolean forStranger;
     private int clientNumber;
     private boolean connected;
     private boolean inputEnded;
@@ -196,6 +197,15 @@ final class TunnelStream {
 
     void setFlow(long number) {
         flow = number;
+    }
+
+    /** See {@link TunnelConnection#STRANGER_FIELD}. Only used on a load balancer. */
+    boolean isForStranger() {
+        return forStranger;
+    }
+
+    void setForStranger(boolean stranger) {
+        forStranger = stranger;
     }
 
     /** Returns the number of the client that the stream was opened for. Only used on a load balancer. */

@@ -186,7 +186,8 @@ final class FlowRoute implements DatagramLink.Events {
     private void open(Endpoint to) {
         use(to);
         Duration timeout = port.context.snapshot().connectTimeout(flow.upstream());
-        port.dialer.link(loop, new Dial(to.address(), timeout, null), number, newLink());
+        boolean stranger = !to.isChild() && !flow.upstream().hasAllowList();
+        port.dialer.link(loop, new Dial(to.address(), timeout, null).withStranger(stranger), number, newLink());
     }
 
     private void use(Endpoint to) {

@@ -4,10 +4,12 @@ import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.filter.AllowFilter;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.RetryBudget;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointPolicy;
@@ -172,6 +174,14 @@ public record Upstream(
      */
     public boolean admits(@Nullable InetAddress client, @Nullable String host) {
         return filters == null || (client != null && filters.admits(client, host == null ? "" : host));
+    }
+
+    /** Returns whether the operator has chosen who may connect. A list with a condition, or one of everybody, does not count. */
+    public boolean hasAllowList() {
+        return spec.filters().stream()
+                .map(filter -> filter instanceof AllowFilter.Bound bound ? bound.spec() : filter)
+                .anyMatch(filter -> filter instanceof AllowSpec allow
+                        && allow.networks().stream().noneMatch(network -> network.endsWith("/0")));
     }
 
     /** Returns whether it is too early to call {@link #admits}, because an address list is still being loaded. */

@@ -134,6 +134,16 @@ final class TlsTest {
     }
 
     @EveryEngine
+    void aCertificateThatSharesANameWithTheDefaultDoesNotRevealItsOtherNames(TlsEngine engine) throws Exception {
+        proxy.by(engine);
+        InetSocketAddress address = start(secure(RSA, EC));
+
+        assertThat(TlsClient.asking("").shown(address)).isEqualTo(RSA.chain().get(0));
+        assertThat(TlsClient.asking("unknown.example").shown(address))
+                .isEqualTo(RSA.chain().get(0));
+    }
+
+    @EveryEngine
     void aLastResortServesOnlyTheNamesWithoutAnotherValidCertificate(TlsEngine engine) throws Exception {
         proxy.by(engine);
         CertificateSpec lastResort = TestAuthority.SHARED

@@ -56,6 +56,15 @@ public final class ConnectFailures {
         }
     }
 
+    /** Signals that a stranger's connection was not attempted, because it could only have come from loopback. */
+    public static final class NoSourceAddressException extends SocketException {
+        private static final long serialVersionUID = 1L;
+
+        public NoSourceAddressException() {
+            super("this machine has no address of that IP version except loopback, which a server may trust");
+        }
+    }
+
     private ConnectFailures() {}
 
     /**
@@ -171,6 +180,10 @@ public final class ConnectFailures {
         if (cause instanceof AdminAddressException) {
             return "it is an admin address of Scrimp LB, which must not receive client traffic; correct the"
                     + " application's port, or change admin-address";
+        }
+        if (cause instanceof NoSourceAddressException) {
+            return cause.getMessage()
+                    + "; let the application listen on the other IP version, or give it an 'allow' list";
         }
         if (noLocalPort(cause)) {
             return "no local port is free; widen the sysctl net.ipv4.ip_local_port_range or add endpoints";

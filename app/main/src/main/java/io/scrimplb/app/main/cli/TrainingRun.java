@@ -49,8 +49,7 @@ public final class TrainingRun {
     private static void run() throws IOException, GeneralSecurityException, ConfigException, StartException {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         DefaultRoleRunner roles = new DefaultRoleRunner(nowhere);
-        ScrimpProgram program = new ScrimpProgram(
-                roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
+        ScrimpProgram program = new ScrimpProgram(roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
         program.run("--help");
         roles.prepare();
         WarmUp.loadClasses(file -> {

@@ -269,7 +269,9 @@ public final class WarmUp implements AutoCloseable {
         config.put("cluster-name", "scrimp-warm-up").put("provider", "file");
         config.putObject("provider-config")
                 .put("path", directory.resolve("seeds.json").toString());
-        return secured ? config.put("cluster-secret", ClusterSecret.generate().reveal()) : config.put("open-cluster", true);
+        return secured
+                ? config.put("cluster-secret", ClusterSecret.generate().reveal())
+                : config.put("open-cluster", true);
     }
 
     private LoadedConfig loadBalancer(ObjectNode config, int port) throws IOException, ConfigException {

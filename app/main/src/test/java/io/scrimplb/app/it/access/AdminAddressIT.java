@@ -83,7 +83,7 @@ class AdminAddressIT {
         String file = site.write("lb.json", config).toString();
         Scrimp crashed = scrimp(state, "lb", "-c", file).start();
         crashed.awaitLog("load balancer ready");
-        assertThat(admin.get("/api/v1/status").status()).isEqualTo(401);
+        assertThat(admin.getAnonymously("/api/v1/status").status()).isEqualTo(401);
         assertThat(scrimp(state, "status").run().awaitExit()).isZero();
 
         crashed.kill();

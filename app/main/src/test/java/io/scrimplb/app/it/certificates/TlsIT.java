@@ -70,7 +70,7 @@ class TlsIT {
         own.set("tls-key-location", first.get("key"));
         own.putArray("certificates").add(pair(AUTHORITY.issue("*.shop.test"), "shop"));
         config.put("open-cluster", true);
-config.put("provider", "manual").putObject("provider-config").put("ip", fabric.address(1));
+        config.put("provider", "manual").putObject("provider-config").put("ip", fabric.address(1));
         Path file = directory.resolve("lb.json");
         Files.writeString(file, config.toString());
         rig.scrimp("lb", "-c", file.toString())

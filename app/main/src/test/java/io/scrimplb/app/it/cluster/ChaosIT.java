@@ -1,6 +1,5 @@
 package io.scrimplb.app.it.cluster;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;

@@ -144,26 +144,8 @@ class NatTunnelIT {
                         .strip())
                 .hasSize(1_000_000);
 
-        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with an allow list");
-        backend.awaitLog("Port 8500 is open to all");
-        assertThat(status("lb1")).contains("Port 8500 is open to all");
-        assertThat(fabric.api("home", 9495, "/api/v1/status")).contains("If the port is meant to be public");
-
-        String everybody = "{\"filters\": [{\"allow\": [\"0.0.0.0/0\", \"::/0\"]}]}";
-        fabric.output(
-                "lb1",
-                "curl",
-                "-sf",
-                "--unix-socket",
-                fabric.adminSocket("lb1"),
-                "-X",
-                "PATCH",
-                "-d",
-                everybody,
-                "127.0.0.1:9494/api/v1/config/applications/db");
-        Waiting.until("the warning ends", () -> !status("lb2").contains("open to all"));
-        assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT 1", overTcp))
-                .isEqualTo("1\n");
+        assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT inet_client_addr()", overTcp))
+                .doesNotStartWith("127.");
 
         fabric.flushNat("router", ROUTER);
         Figures.tell("served again after the NAT forgot its table", served(1, 2));

@@ -93,7 +93,8 @@ class S3SeedsIT {
 
     private Rig.Launch balancer(int storePort) throws Exception {
         ObjectNode config = new Site(rig, directory).member(0);
-        config.put("open-cluster", true).put("provider", "s3")
+        config.put("open-cluster", true)
+                .put("provider", "s3")
                 .putObject("provider-config")
                 .put("bucket", "seeds")
                 .put("endpoint", "http://127.0.0.1:" + storePort);

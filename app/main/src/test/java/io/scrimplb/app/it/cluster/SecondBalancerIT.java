@@ -165,7 +165,7 @@ class SecondBalancerIT {
 
     private Scrimp balancer(String host) throws IOException {
         return rig.scrimp("lb", "--join", fabric.address(1), "--join", fabric.address(2))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .environment("STATE_DIRECTORY", empty.resolve(host).toString())
                 .under(fabric.on(host))
                 .in(empty)

@@ -91,7 +91,7 @@ class SharedConfigurationIT {
 
     private Scrimp balancer(String host) throws IOException {
         return rig.scrimp("lb", "--join", fabric.address(1), "--join", fabric.address(2))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .under(fabric.on(host))
                 .in(directory)
                 .environment("STATE_DIRECTORY", directory.resolve(host).toString())

@@ -215,7 +215,7 @@ class DayInTheLifeIT {
         List<String> arguments = new ArrayList<>(List.of("lb", "--join", address("one"), "--join", address("two")));
         arguments.addAll(List.of(more));
         Scrimp balancer = launch(host, arguments.toArray(String[]::new))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .environment("SCRIMP_TIMEOUTS_DRAIN", DRAIN)
                 .start();
         members.put("lb " + host, balancer);

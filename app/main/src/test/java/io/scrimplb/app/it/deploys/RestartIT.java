@@ -200,7 +200,7 @@ class RestartIT {
         // These keep their connections, so a request can be on its way to the silent host.
         rig.applications(SessionHost.class, fabric, "web", "web=8081");
         rig.scrimp("lb", "--join", fabric.address(1))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .environment("SCRIMP_TIMEOUTS_FIRST_BYTE", "1h")
                 .under(fabric.on("lb"))
                 .start();

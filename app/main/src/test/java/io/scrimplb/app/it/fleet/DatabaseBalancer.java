@@ -84,7 +84,7 @@ final class DatabaseBalancer {
         List<String> arguments = new ArrayList<>(List.of("lb", "-c", file()));
         clusterPorts.forEach(port -> arguments.addAll(List.of("--join", "127.0.0.1:" + port)));
         process = rig.scrimp(arguments.toArray(String[]::new))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .jvm(Rig.smallJvmWith(jvm))
                 .start();
         return process;

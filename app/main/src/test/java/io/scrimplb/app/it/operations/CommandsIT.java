@@ -39,12 +39,13 @@ class CommandsIT {
 
         rig.applications(fabric, "web", "hello=8081");
         launch("one", "lb", "--join", fabric.address(2))
-.environment("SCRIMP_OPEN_CLUSTER", "true")
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
                 .environment("SCRIMP_TLS_CHAIN_LOCATION", chain.toString())
                 .environment("SCRIMP_TLS_KEY_LOCATION", key.toString())
                 .start();
         Scrimp two = launch("two", "lb", "--join", fabric.address(1))
-.environment("SCRIMP_OPEN_CLUSTER", "true").start();
+                .environment("SCRIMP_OPEN_CLUSTER", "true")
+                .start();
         launch(
                         "web",
                         "backend",

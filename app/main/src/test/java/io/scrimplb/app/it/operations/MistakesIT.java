@@ -215,8 +215,7 @@ class MistakesIT {
                 () -> Files.readString(site.seedFile())
                         .matches("(?s)\\{.*\"address\"\\s*:\\s*\"127\\.0\\.0\\.1\".*}\\s*"));
         balancer.process().awaitLog("does not contain a valid list of load balancer addresses");
-        assertThat(complaints(balancer.process()))
-                .hasSize(1);
+        assertThat(complaints(balancer.process())).hasSize(1);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
         int port = Ports.listen();
         site.embeddedBackend("web", origin.port(), "web.test", port);

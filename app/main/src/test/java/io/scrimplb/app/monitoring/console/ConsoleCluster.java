@@ -162,7 +162,10 @@ final class ConsoleCluster implements AutoCloseable {
 
     private ObjectNode member() {
         ObjectNode config = new ObjectMapper().createObjectNode();
-        config.put("bind-address", "127.0.0.1").put("port", 0).put("open-cluster", true).put("provider", "file");
+        config.put("bind-address", "127.0.0.1")
+                .put("port", 0)
+                .put("open-cluster", true)
+                .put("provider", "file");
         config.putObject("provider-config")
                 .put("path", directory.resolve("seeds.json").toString());
         return config;

@@ -42,7 +42,6 @@ final class AdminHandler {
      */
     private static final Set<String> HEALTH_CHECKS = Set.of("/healthz", "/readyz");
 
-
     /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
 
@@ -193,8 +192,7 @@ final class AdminHandler {
         }
         if (forwarded && caller.isAtSocket()) {
             throw new RequestRefusedException(
-                    403,
-                    "requests forwarded by a proxy require a token; send the admin-token to the admin address");
+                    403, "requests forwarded by a proxy require a token; send the admin-token to the admin address");
         }
         return caller;
     }

@@ -158,12 +158,19 @@ public final class CertificateRegistry {
             }
         }
         certificates.replaceAll(certificate -> isLastResort(certificate) ? certificate.asLastResort() : certificate);
+        List<CertificateSpec> ordered = expiredLast(certificates, clock.instant());
         return new TlsMaterial(
-                expiredLast(certificates, clock.instant()),
+                ordered,
+                !ordered.isEmpty() && isFromFile(ordered.get(0)),
                 working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
                 localRootPublished,
                 challenges,
                 this::selfSigned);
+    }
+
+    private boolean isFromFile(CertificateSpec certificate) {
+        return working(entries.getOrDefault(CertificateSource.FILE, List.of())).stream()
+                .anyMatch(file -> file.chain().equals(certificate.chain()));
     }
 
     /**

@@ -82,8 +82,8 @@ public final class ClusterBootstrap {
         return own.isPresent() ? with(loaded, own.get()) : besideLoadBalancer(loaded);
     }
 
-    private static LoadedConfig foundOrRejoin(LoadedConfig loaded, List<SavedCredential> saved, StateDirectory directory)
-            throws StartException {
+    private static LoadedConfig foundOrRejoin(
+            LoadedConfig loaded, List<SavedCredential> saved, StateDirectory directory) throws StartException {
         ScrimpConfig config = loaded.config();
         var inherited = new InheritedOpenCluster(config.loadBalancer().tls().statePath());
         if (loaded.isSet(OPEN_CLUSTER)) {

@@ -26,7 +26,8 @@ record InheritedOpenCluster(Path state) {
     boolean exists(ClusterConfig config) {
         try {
             // A process that replaces another asks before it converts the directory.
-            boolean unconverted = new StateFormat(state, Role.LOAD_BALANCER).read().from() < FIRST_FORMAT;
+            boolean unconverted =
+                    new StateFormat(state, Role.LOAD_BALANCER).read().from() < FIRST_FORMAT;
             return (unconverted || Files.exists(file())) && lastRanWith(config);
         } catch (IOException e) {
             return false;

@@ -1,9 +1,7 @@
 package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ConfigSection.Place;

@@ -130,12 +130,12 @@ public final class ScrimpSchema {
                     "admin-token",
                     ScalarTypes.TEXT,
                     "Bearer token that clients of the admin address must send. Default: a generated token, which is in"
- + " admin-lb/token or admin-backend/token in the state directory.")
+                            + " admin-lb/token or admin-backend/token in the state directory.")
             .masked();
     static final Key<Boolean> GENERATE_ADMIN_TOKEN = Key.of(
-                    "generate-admin-token",
-                    ScalarTypes.BOOLEAN,
-                    "Has no effect, because a token is always generated if admin-token is not set.");
+            "generate-admin-token",
+            ScalarTypes.BOOLEAN,
+            "Has no effect, because a token is always generated if admin-token is not set.");
 
     static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
             "application-config-dir",
@@ -165,7 +165,7 @@ public final class ScrimpSchema {
             "Whether requests reach this backend through encrypted connections that it opens to the load"
                     + " balancers. 'on' always uses these tunnels. 'auto' uses them unless the load balancer can"
                     + " reach the backend over a private network. Default: 'auto', or 'off' in a cluster without a"
- + " secret, where tunnels are not possible.");
+                    + " secret, where tunnels are not possible.");
 
     /** The keys that every member needs to join the cluster and to be administered. */
     public static final List<Key<?>> MEMBER = List.of(
@@ -242,7 +242,7 @@ public final class ScrimpSchema {
                         root.find(INVITATION),
                         root.find(ADVERTISE_ADDRESS),
                         root.need(ADVERTISE_PORT),
- root.need(OPEN_CLUSTER)),
+                        root.need(OPEN_CLUSTER)),
                 new SeedSourceConfig(
                         root.need(PROVIDER),
                         ProviderSchema.toJson(root.need(PROVIDER), root.find(PROVIDER_CONFIG)),

@@ -1,9 +1,6 @@
 package io.scrimplb.app.platform.config;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Configures the seed source. Load balancers publish their addresses there, and other members read the addresses to

@@ -1,9 +1,9 @@
 package io.scrimplb.app.platform.admin;
 
-import io.scrimplb.membership.trust.ClusterSecret;
 import static io.scrimplb.testing.Patience.NEVER;
 
 import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 

@@ -178,7 +178,8 @@ class ProcessSearchTest {
                 "127.0.0.1",
                 start("lb", Role.LOAD_BALANCER, config).address().orElseThrow().getPort());
 
-        assertThat(who(AdminClient.named(address, Optional.of("wrong"))).status()).isEqualTo(401);
+        assertThat(who(AdminClient.named(address, Optional.of("wrong"))).status())
+                .isEqualTo(401);
         assertThat(who(AdminClient.named(address, Optional.of(token))).body()).isEqualTo("lb");
     }
 

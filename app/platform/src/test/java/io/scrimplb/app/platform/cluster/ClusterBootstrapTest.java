@@ -1,9 +1,5 @@
 package io.scrimplb.app.platform.cluster;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.scrimplb.app.platform.upgrade.StateUpgrade;
-import io.scrimplb.app.platform.process.state.StateFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +12,8 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateFormat;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
@@ -28,6 +26,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterBootstrapTest {
     private static final String PROVIDER = "\"provider\": \"dummy\",";

@@ -1,6 +1,5 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.platform.config.ClusterConfig;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -10,6 +9,7 @@ import io.scrimplb.app.platform.cluster.ClusterSetup;
 import io.scrimplb.app.platform.cluster.CredentialRenewal;
 import io.scrimplb.app.platform.cluster.KnownSeeds;
 import io.scrimplb.app.platform.cluster.MovingMembership;
+import io.scrimplb.app.platform.config.ClusterConfig;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;

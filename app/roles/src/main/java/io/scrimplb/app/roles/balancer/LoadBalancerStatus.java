@@ -19,6 +19,7 @@ import io.scrimplb.app.routing.problems.ProblemMonitor;
 import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
@@ -87,6 +88,9 @@ public final class LoadBalancerStatus implements Feature {
         context.addProblems(() -> EndpointProblems.surplus(proxy));
         context.addProblems(() -> proxy.untrustedProxies().stream()
                 .map(peer -> RoutingProblem.UNTRUSTED_PROXY.about(ClientAddresses.text(peer)))
+                .toList());
+        context.addProblems(() -> proxy.endpointWithoutSource().stream()
+                .map(endpoint -> RoutingProblem.NO_SOURCE_ADDRESS.about(AddressText.of(endpoint)))
                 .toList());
         context.addProblems(() -> listen.problem().isEmpty() || !usesDefaultPort()
                 ? List.of()

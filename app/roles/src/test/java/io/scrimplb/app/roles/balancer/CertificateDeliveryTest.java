@@ -36,6 +36,7 @@ class CertificateDeliveryTest {
 
             delivery.deliver(new TlsMaterial(
                     List.of(),
+                    false,
                     List.of(),
                     false,
                     List.of(new ChallengeSpec.Http("token", "content")),

@@ -391,7 +391,7 @@ public enum RoutingProblem implements ProblemCode {
                     "Anybody can join the cluster",
                     "The cluster has no secret, so anyone who can reach its port can join and take over any domain.",
                     "Set the same cluster-secret on all members and restart them. 'scrimp config secret' generates one."
- + " To keep the cluster open, set 'open-cluster: true' on each load balancer and restart it.")
+                            + " To keep the cluster open, set 'open-cluster: true' on each load balancer and restart it.")
             .withCondition("open")),
     SEED_NOT_PUBLISHED(warning(
                     "seeds",
@@ -444,6 +444,12 @@ public enum RoutingProblem implements ProblemCode {
             "{name} uses the same port as the load balancer",
             "The application and the load balancer cannot both use port {port}/udp on one machine.",
             "Change one of the two ports.")),
+    NO_SOURCE_ADDRESS(warning(
+            "endpoint",
+            "Clients are not connected to {name} on {machine}",
+            "This machine has no address of that IP version except loopback, so the application would take every client"
+                    + " for a local program.",
+            "If the application listens there, let it use the other IP version, or give it an 'allow' list.")),
     TUNNEL_TO_ADMIN_PORT(error(
             "port",
             "Port {name} on {machine} cannot be tunnelled",

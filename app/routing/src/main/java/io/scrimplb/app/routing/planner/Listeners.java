@@ -358,8 +358,10 @@ final class Listeners {
         }
         List<CertificateSpec> certificates = new ArrayList<>(material.certificates());
         if (anyEncrypted && certificates.isEmpty()) {
-            certificates.add(material.fallback().get());
             reportSelfSigned();
+        }
+        if (anyEncrypted && !material.hasDefault()) {
+            certificates.add(0, material.fallback().get());
         }
         certificates.addAll(material.local());
 

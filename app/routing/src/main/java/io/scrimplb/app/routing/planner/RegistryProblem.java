@@ -209,13 +209,6 @@ public enum RegistryProblem implements ProblemCode {
             "{path} is public on {domains}, because {holder} protects it only on other domains of the same server.",
             "Protect the path in {name} itself: set 'password', 'login' or 'allow', and add {path} to"
                     + " 'protected-paths'. Or add {domains} to the 'domains' of {holder}.")),
-    PORT_OPEN_TO_ALL(warning(
-            Subject.APPLICATION,
-            "{name} is open to everyone",
-            "Port {port} is open to all clients, and the application on {source} sees every connection as"
-                    + " coming from localhost. This is unsafe if the application trusts local connections.",
-            "Restrict access with an allow list (the key 'allow'). If the port is meant to be public, allow the"
-                    + " networks 0.0.0.0/0 and ::/0.")),
     UDP_PORT_MAY_AMPLIFY(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",

@@ -14,7 +14,6 @@ import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -31,9 +30,7 @@ import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
-import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -311,17 +308,8 @@ final class Upstreams {
 
     private void reportOpenPort(Candidate member) {
         ListenPort port = ListenPort.of(member.routes().get(0));
-        Source source = member.source();
-        boolean learnsClient = member.application().options().proxyProtocol() != null;
         for (InetSocketAddress endpoint : member.endpoints()) {
-            InetAddress host = endpoint.getAddress();
-            boolean seesLocalhost =
-                    TunnelAddress.is(host) || (host.isLoopbackAddress() && source.tunnel() != TunnelMode.OFF);
-            if (!port.udp() && seesLocalhost && !learnsClient && !member.isChild()) {
-                findings.add(
-                        member.definition(),
-                        RegistryProblem.PORT_OPEN_TO_ALL.of(arg("port", port), arg("source", source.handle())));
-            } else if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {
+            if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {
                 findings.add(member.definition(), RegistryProblem.UDP_PORT_MAY_AMPLIFY.of(arg("port", port)));
             }
         }

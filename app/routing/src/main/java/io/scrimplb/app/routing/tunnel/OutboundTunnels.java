@@ -151,6 +151,10 @@ public final class OutboundTunnels implements AutoCloseable {
 
     synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();
+        spoke.loops()
+                .dialer()
+                .endpointWithoutSource()
+                .ifPresent(endpoint -> problems.add(RoutingProblem.NO_SOURCE_ADDRESS.about(AddressText.of(endpoint))));
         Instant late = now.minus(TunnelledBackends.MISSING_AFTER);
         for (InetSocketAddress address : present.values()) {
             spoke.outage(address)

@@ -39,6 +39,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class RegistryTlsTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
@@ -241,6 +243,28 @@ class RegistryTlsTest {
                 .singleElement()
                 .asString()
                 .contains("listener 443", "self-signed", "tls-chain-location");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ACME", "UPLOADED"})
+    void onlyACertificateOfTheConfigurationFileBecomesTheDefault(CertificateSource source) {
+        TestCertificateAuthority.Issued issued = AUTHORITY.issue("private.test");
+        board.replace(
+                source,
+                List.of(CertificateEntry.of(new CertificateSpec(
+                        "private", issued.chain(), issued.pair().getPrivate()))));
+        cluster.registry.setPolicy(policy(ON, 443));
+        cluster.registry.setTlsMaterial(board.material());
+        cluster.backend("web", http("blog", "private.test"));
+
+        assertThat(cluster.registry.spec().tls().certificates())
+                .extracting(CertificateSpec::name)
+                .containsExactly("self-signed", "private");
+        assertThat(cluster.problems()).isEmpty();
+
+        assertThat(encrypted().registry.spec().tls().certificates())
+                .extracting(CertificateSpec::name)
+                .containsExactly("chain.pem", "private");
     }
 
     @Test

@@ -6,11 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
@@ -19,21 +15,17 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the registry makes of backends with tunnels. */
 final class RegistryTunnelTest {
     private final TestCluster cluster = new TestCluster();
 
-    private static Application database(@Nullable String settings) {
+    private static Application database() {
         return Application.named("db")
                 .withProtocol(ApplicationProtocol.TCP)
                 .withListenPort(8500)
-                .withPort(5432)
-                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(settings)));
+                .withPort(5432);
     }
 
     private void throughTunnel(Application... applications) {
@@ -50,50 +42,9 @@ final class RegistryTunnelTest {
     }
 
     @Test
-    void rawTcpThroughATunnelWithoutAllowIsServedAndBothSidesAreWarned() {
+    void rawTcpThroughATunnelNeedsNoAllowList() {
         cluster.joinBackends("pi");
-        throughTunnel(database(null), http("blog"));
-
-        assertThat(cluster.endpoints("db")).hasSize(1);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .startsWith("application db: Port 8500 is open to all");
-        assertThat(cluster.registry.status().problems()).noneMatch(Problem::isError);
-        assertThat(cluster.registry.refusals().get(cluster.member("pi").id()))
-                .singleElement()
-                .asString()
-                .endsWith("If the port is meant to be public, allow the networks 0.0.0.0/0 and ::/0.");
-
-        directly(database(null), http("blog"));
-        assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
-    void anApplicationThatGetsTheProxyProtocolSeesItsClients() {
-        cluster.joinBackends("pi");
-        throughTunnel(database(null)
-                .withOptions(new ApplicationOptions(
-                        null, ApplicationOptions.ProxyProtocol.V2, null, SettingsLayer.NONE, List.of(), null, "")));
-
-        assertThat(cluster.endpoints("db")).hasSize(1);
-        assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
-    void theWarningStaysIfAutoGoesDirectOnThisMachine() {
-        cluster.backendAt("pi", "127.0.0.1");
-        cluster.announce(
-                "pi", Claims.UNLIMITED, new Announcement(9, null, List.of(database(null)), false, TunnelMode.AUTO));
-
-        assertThat(cluster.problems()).singleElement().asString().contains("is open to all");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"[\"203.0.113.0/24\"]", "[\"0.0.0.0/0\", \"::/0\"]"})
-    void allowEndsTheWarning(String networks) {
-        cluster.joinBackends("pi");
-        throughTunnel(database("{\"filters\": [{\"allow\": " + networks + "}]}"));
+        throughTunnel(database(), http("blog"));
 
         assertThat(cluster.endpoints("db")).hasSize(1);
         assertThat(cluster.problems()).isEmpty();

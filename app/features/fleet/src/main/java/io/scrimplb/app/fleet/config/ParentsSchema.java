@@ -151,7 +151,8 @@ public final class ParentsSchema implements ConfigSection {
                         parents.find(JOIN_TOKEN),
                         Optional.empty(),
                         parents.find(ADVERTISE_ADDRESS),
-                        0, false),
+                        0,
+                        false),
                 new SeedSourceConfig(
                         parents.need(PROVIDER),
                         ProviderSchema.toJson(parents.need(PROVIDER), parents.find(PROVIDER_CONFIG)),

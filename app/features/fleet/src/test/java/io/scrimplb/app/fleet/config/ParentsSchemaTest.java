@@ -1,6 +1,5 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.membership.TunnelMode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.fleet.FleetModule;
@@ -10,6 +9,7 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import java.nio.file.Path;
@@ -60,12 +60,18 @@ class ParentsSchemaTest {
     void aChildWithTheSecretOrATokenHasTheTunnelModeAuto() throws Exception {
         assertThat(tunnel(parents(MANUAL).with("SCRIMP_PARENTS_CLUSTER_SECRET", secret.reveal())))
                 .isEqualTo(TunnelMode.AUTO);
-        assertThat(tunnel(parents(MANUAL).with("SCRIMP_PARENTS_JOIN_TOKEN", token))).isEqualTo(TunnelMode.AUTO);
+        assertThat(tunnel(parents(MANUAL).with("SCRIMP_PARENTS_JOIN_TOKEN", token)))
+                .isEqualTo(TunnelMode.AUTO);
         assertThat(tunnel(parents(MANUAL))).isEqualTo(TunnelMode.OFF);
     }
 
     private static TunnelMode tunnel(Loading child) throws Exception {
-        return child.load().config().loadBalancer().section(ParentsConfig.class).orElseThrow().tunnel();
+        return child.load()
+                .config()
+                .loadBalancer()
+                .section(ParentsConfig.class)
+                .orElseThrow()
+                .tunnel();
     }
 
     @Test

@@ -239,7 +239,7 @@ class StatusSummaryTest {
 
     @Test
     void aWarningIsNotShownAsAnOutage() {
-        Problem warning = RegistryProblem.PORT_OPEN_TO_ALL.about("git", arg("port", 2222), arg("source", "vps"));
+        Problem warning = RegistryProblem.UDP_PORT_MAY_AMPLIFY.about("git", arg("port", 53));
         ApplicationEntry git = app("git", 1, "");
         Status fleet = fleet(warning);
 

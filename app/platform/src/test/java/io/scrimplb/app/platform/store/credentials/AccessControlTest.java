@@ -113,7 +113,8 @@ class AccessControlTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                0, false);
+                0,
+                false);
         identity = ClusterIdentity.of(config, Role.LOAD_BALANCER, Optional.empty());
         store = openStore(self);
         Membership cluster = (Membership) Proxy.newProxyInstance(
