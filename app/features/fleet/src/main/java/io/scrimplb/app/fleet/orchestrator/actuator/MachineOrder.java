@@ -40,6 +40,9 @@ public record MachineOrder(String name, long term, List<String> seeds, Optional<
         variables.put("JOIN", seeds.stream().map(seed -> "--join " + seed).collect(Collectors.joining(" ")));
         credential.ifPresent(
                 text -> variables.put(Invitation.hasPrefix(text) ? "SCRIMP_INVITATION" : "SCRIMP_JOIN_TOKEN", text));
+        if (credential.isEmpty() && name.startsWith("scrimp-lb-")) {
+            variables.put("SCRIMP_OPEN_CLUSTER", "true");
+        }
         return variables;
     }
 

@@ -178,4 +178,14 @@ class ActuatorTest {
         assertThat(directory.resolve("command.log"))
                 .hasContent("add " + NAME + " 7\n" + SCRIPT + "\nremove " + NAME + " 8");
     }
+
+    @Test
+    void onlyANewLoadBalancerOfAnOpenClusterIsToldToGenerateNoSecret() {
+        String name = "scrimp-lb-0123456789ab";
+
+        assertThat(new MachineOrder(name, 7, List.of(), Optional.empty(), "").environment())
+                .containsEntry("SCRIMP_OPEN_CLUSTER", "true");
+        assertThat(new MachineOrder(name, 7, List.of(), Optional.of("scrimp-invite-x"), "").environment())
+                .doesNotContainKey("SCRIMP_OPEN_CLUSTER");
+    }
 }
