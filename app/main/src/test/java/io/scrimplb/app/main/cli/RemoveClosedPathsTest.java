@@ -73,7 +73,7 @@ class RemoveClosedPathsTest {
             apps = Files.createDirectories(directory.resolve(name + ".d"));
             Files.writeString(file, """
                     {%s, admin-address: "127.0.0.1:0", backend-config: {application-config-dir: %s},
-                     load-balancer-config: {state-dir: %s %s}}""".formatted(member(cluster), apps, directory.resolve(name), more));
+                     open-cluster: true, load-balancer-config: {state-dir: %s %s}}""".formatted(member(cluster), apps, directory.resolve(name), more));
             process = start();
         }
 
@@ -174,7 +174,7 @@ class RemoveClosedPathsTest {
     }
 
     private String member(String cluster) {
-        return "bind-address: 127.0.0.1, port: 0, cluster-name: %s, open-cluster: true, provider: file, provider-config: {path: %s}"
+        return "bind-address: 127.0.0.1, port: 0, cluster-name: %s, provider: file, provider-config: {path: %s}"
                 .formatted(cluster, directory.resolve(cluster + ".seeds"));
     }
 
