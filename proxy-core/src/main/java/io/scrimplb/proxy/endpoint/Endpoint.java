@@ -79,8 +79,11 @@ public final class Endpoint {
 
     /** Returns whether both endpoints lead to the same port, directory or Unix socket on the same host. */
     public boolean isSameProgramAs(Endpoint other) {
-        return EndpointSpec.Server.of(address(), content)
-                .equals(EndpointSpec.Server.of(other.address(), other.content));
+        return server().equals(other.server());
+    }
+
+    public EndpointSpec.Server server() {
+        return EndpointSpec.Server.of(address(), content);
     }
 
     /** Returns the endpoint's relative share of the requests. An endpoint with weight 0 receives no new clients. */

@@ -54,6 +54,7 @@ public final class EndpointState {
     private volatile long surplusNanos;
 
     private volatile boolean retired;
+    private volatile boolean offersConnectionLogin;
     private volatile @Nullable SlowStart slowStart;
 
     private final @Nullable LocalEndpoint local;
@@ -249,6 +250,15 @@ public final class EndpointState {
     public boolean sendsSurplus(long nowNanos) {
         long last = surplusNanos;
         return last != 0 && nowNanos - last < SURPLUS_MEMORY.toNanos();
+    }
+
+    /** Records that the endpoint has asked for NTLM or Negotiate, which log a whole connection in. */
+    public void recordConnectionLogin() {
+        offersConnectionLogin = true;
+    }
+
+    public boolean offersConnectionLogin() {
+        return offersConnectionLogin;
     }
 
     /** Returns whether the endpoint declined HTTP/2 in the last TLS handshake that offered it. */

@@ -2,7 +2,9 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.transport.loop.Footprint;
+import java.net.InetAddress;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +21,10 @@ public final class BoundConnections {
      */
     static final int MAX = 4;
 
-    private final ArrayDeque<Connection> idle = new ArrayDeque<>(MAX);
+    private final ArrayDeque<Login> idle = new ArrayDeque<>(MAX);
+
+    /** @param forwardedClient the client on whose behalf a trusted proxy has logged in, or null */
+    private record Login(Connection connection, @Nullable InetAddress forwardedClient) {}
 
     /** A connection that waits for the client's next request. */
     public interface Connection {
@@ -32,11 +37,11 @@ public final class BoundConnections {
     }
 
     /** Keeps a connection whose response is complete. */
-    public void add(Connection connection) {
+    public void add(Connection connection, @Nullable InetAddress forwardedClient) {
         if (idle.size() == MAX) {
-            idle.removeFirst().close();
+            idle.removeFirst().connection().close();
         }
-        idle.addLast(connection);
+        idle.addLast(new Login(connection, forwardedClient));
     }
 
     /**
@@ -44,10 +49,11 @@ public final class BoundConnections {
      * connection is closed.
      */
     @Nullable
-    Connection take(EndpointState endpoint) {
-        for (Connection connection : idle) {
-            if (connection.endpoint() == endpoint) {
-                idle.remove(connection);
+    Connection take(EndpointState endpoint, @Nullable InetAddress forwardedClient) {
+        for (Login login : idle) {
+            Connection connection = login.connection();
+            if (connection.endpoint() == endpoint && Objects.equals(login.forwardedClient(), forwardedClient)) {
+                idle.remove(login);
                 if (!endpoint.health().isExcluded() && connection.isClean()) {
                     return connection;
                 }
@@ -60,7 +66,8 @@ public final class BoundConnections {
 
     /** Closes the connections to endpoints that are paused, asleep or no longer configured. */
     public void closeRetired() {
-        idle.removeIf(connection -> {
+        idle.removeIf(login -> {
+            Connection connection = login.connection();
             boolean retired = connection.endpoint().retired()
                     || connection.endpoint().health().isHeld();
             if (retired) {
@@ -76,7 +83,7 @@ public final class BoundConnections {
     }
 
     public void closeAll() {
-        idle.forEach(Connection::close);
+        idle.forEach(login -> login.connection().close());
         idle.clear();
     }
 }

@@ -10,6 +10,8 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
+import java.net.InetAddress;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,16 @@ public interface ClientStream {
     ListenerHandle listener();
 
     ClientPeer peer();
+
+    /**
+     * Returns an object that stands for the sender of a request, for comparison with {@code equals}. That is its
+     * connection, because unrelated clients can share an address. A trusted proxy carries many clients on any of its
+     * connections, so for them it is the forwarded address.
+     */
+    default Object origin(@Nullable InetAddress forwardedClient) {
+        // Each connection has its own array, and arrays are compared by identity.
+        return Objects.requireNonNullElse(forwardedClient, peer().address());
+    }
 
     /** Returns the object that is charged for this stream's memory, normally its connection. */
     Sweepable holder();
@@ -58,7 +70,7 @@ public interface ClientStream {
      * <p>For an HTTP/1.1 client, the connection is reserved for that client's later requests. For other clients it is
      * closed, because one HTTP/2 or HTTP/3 connection may carry the requests of several users.
      */
-    default void bind(BoundConnections.Connection connection) {
+    default void bind(BoundConnections.Connection connection, @Nullable InetAddress forwardedClient) {
         connection.close();
     }
 

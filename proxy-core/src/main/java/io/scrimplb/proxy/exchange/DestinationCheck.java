@@ -205,6 +205,10 @@ final class DestinationCheck {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
     }
 
+    boolean hasFilters() {
+        return !filters.isEmpty();
+    }
+
     List<String> answeredPaths() {
         return answeredPaths;
     }

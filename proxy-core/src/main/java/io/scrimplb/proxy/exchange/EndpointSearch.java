@@ -52,6 +52,7 @@ public final class EndpointSearch {
     private final Attempt attempt;
     private final PortShortage ports;
     private final TreeRetryPolicy treeRetry;
+    private final ConnectionSharing sharing = new ConnectionSharing();
 
     private @Nullable Upstream upstream;
     private @Nullable ClientPeer client;
@@ -66,7 +67,9 @@ public final class EndpointSearch {
 
     private boolean expectsPooling;
     private boolean headAsksToClose;
-    private boolean hasBody;
+
+    /** See {@link ConnectionSharing#allowsReuseAfter}. */
+    private boolean hidesCookieOwner;
 
     /** Whether the request has already been retried on a new connection to the same endpoint. */
     private boolean reconnected;
@@ -86,7 +89,7 @@ public final class EndpointSearch {
     /** Prepares to search among the endpoints of an upstream. */
     void begin(Upstream among, Duration timeout, ClientPeer from, ListenerHandle listener, boolean hasBody) {
         treeRetry.begin(listener.forParents(), hasBody);
-        this.hasBody = hasBody;
+
         client = from;
         attempt.setOrigin(from.inet(), listener.version());
         upstream = among;
@@ -145,20 +148,8 @@ public final class EndpointSearch {
         return expectsPooling;
     }
 
-    public boolean hasBody() {
-        return hasBody;
-    }
-
-    /**
-     * Returns a key that identifies the client. Compare keys with {@code equals}.
-     *
-     * <p>Normally the key stands for the client's connection, because unrelated clients can share an IP address. A
-     * trusted proxy carries many clients on one connection, so its clients are identified by their forwarded addresses.
-     */
-    public Object sender() {
-        // The array from address() identifies the connection rather than the IP address. Each connection has its own
-        // array, and equals() compares arrays by identity.
-        return Objects.requireNonNullElse(accounting.forwardedClient(), client().address());
+    public ConnectionSharing sharing() {
+        return sharing;
     }
 
     /**
@@ -172,10 +163,13 @@ public final class EndpointSearch {
         if (another && login) {
             BoundConnections.Connection bound = connection.bind();
             if (bound != null) {
-                to.bind(bound);
+                to.bind(bound, accounting.forwardedClient());
             }
         } else {
-            connection.release(another && !sendsProxyHeader());
+            if (sharing.isPersonal()) {
+                connection.reserveFor(Objects.requireNonNull(sharing.owner()));
+            }
+            connection.release(another && !sendsProxyHeader() && !hidesCookieOwner);
         }
     }
 
@@ -190,7 +184,7 @@ public final class EndpointSearch {
             return null;
         }
         for (Endpoint endpoint : upstream().endpoints()) {
-            BoundConnections.Connection kept = bound.take(endpoint.state());
+            BoundConnections.Connection kept = bound.take(endpoint.state(), accounting.forwardedClient());
             if (kept != null) {
                 attempt.beginWith(endpoint);
                 accounting.reused(endpoint.address());
@@ -198,6 +192,20 @@ public final class EndpointSearch {
             }
         }
         return null;
+    }
+
+    /** Records what the head of a response means for its connection. */
+    void responded(ResponseHead head, EndpointStream connection) {
+        hidesCookieOwner = !sharing.allowsReuseAfter(head);
+        if (head.connectionLogin) {
+            connection.endpoint().recordConnectionLogin();
+        }
+    }
+
+    /** Returns whether the application has asked a client for a login such as NTLM. */
+    boolean offersConnectionLogin() {
+        return upstream().endpoints().stream()
+                .anyMatch(endpoint -> endpoint.state().offersConnectionLogin());
     }
 
     /** Returns whether a connection is being opened. */
@@ -439,6 +447,7 @@ public final class EndpointSearch {
     void reset() {
         abandon();
         attempt.reset();
+        sharing.clear();
         upstream = null;
         client = null;
     }

@@ -81,6 +81,9 @@ public interface EndpointStream {
     /** Starts or stops reading the response. */
     void setReading(boolean on);
 
+    /** Keeps other clients from the connection once it is released. Only HTTP/1.1 needs this. */
+    default void reserveFor(ConnectionSharing.Owner client) {}
+
     /**
      * Releases the connection after a complete response.
      *

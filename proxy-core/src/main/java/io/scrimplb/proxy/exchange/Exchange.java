@@ -282,6 +282,8 @@ public final class Exchange {
         facts.take(head, resources.requestIds());
         facts.logged = new LogFilter(false, 0);
         facts.isPathQuery = from.isPathQuery();
+        // The answer decides whether a client is admitted.
+        facts.isProtected = true;
         progress.begin(now());
         accounting.begin(from, head, facts, now(), NetworkSet.NONE);
         accounting.attributeTo(null, upstream);
@@ -310,6 +312,7 @@ public final class Exchange {
         Upstream among = facts.isPathQuery ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
+        search.sharing().begin(head, from.origin(accounting.forwardedClient()), facts.isProtected);
         facts.recordForwarding(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
         facts.addScriptContext(head, from.peer(), upstream);
         try {
@@ -418,6 +421,16 @@ public final class Exchange {
         progress.advanced(now());
         client().advance();
         flushEndpoint();
+    }
+
+    /**
+     * Returns whether an HTTP/1.1 endpoint must be told to close its connection, so that it cannot take an unread part of
+     * the body for a request. NTLM needs its connection, but anybody can claim to use it, so the application must have
+     * asked for it.
+     */
+    public boolean bodyEndsConnection() {
+        return request.bodyStart() != BodyStart.HARMLESS
+                || (facts.bodyMayBypassFilters && !(facts.connectionLogin && search.offersConnectionLogin()));
     }
 
     public RequestFacts facts() {
@@ -646,6 +659,9 @@ public final class Exchange {
         progress.startResponse(allowPause(head));
         facts.connectionLogin |= head.connectionLogin;
         EndpointStream from = endpoint;
+        if (from != null) {
+            search.responded(head, from);
+        }
         answeredEarly = !request.done() || from == null || !from.isSent();
         request.drop();
         client().sendHead(head, facts, framing, request.done());

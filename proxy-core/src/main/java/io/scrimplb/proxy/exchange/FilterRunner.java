@@ -204,8 +204,20 @@ final class FilterRunner extends FilteredRequest {
         if (passed) {
             known.location.remember(head(), isHttps(), known.rewritten);
             passVisitorsOn();
+            recordProtection(Objects.requireNonNull(route));
         }
         return passed && reply == null;
+    }
+
+    /** Records what {@link ConnectionSharing} and the connection to the endpoint have to know about access filters. */
+    private void recordProtection(Route found) {
+        RequestFacts known = facts();
+        known.isProtected = (found.filters() != null && found.filters().admitsOnlySome())
+                || (known.destination != null && known.destination.hasFilters());
+        // A parent knows filters that we do not, and asks us to close if one of them is at stake.
+        known.bodyMayBypassFilters = head().hasBody()
+                && ((fromParent() && !head().keepAlive())
+                        || snapshot().hasProtectionBeside(found, stream().listener(), head()));
     }
 
     /** Tells a child load balancer about the client's visitors, and keeps that header from applications. */
@@ -559,8 +571,8 @@ final class FilterRunner extends FilteredRequest {
     public void ask(Subrequest subrequest, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         CompletableFuture<LocalReply> answer = new CompletableFuture<>();
         InetAddress client = askedMethod == null ? clientChain().addressForService() : client();
-        var asking =
-                new SubrequestStream(subrequest, askedMethod, stream(), client, facts().requestId(), answer::complete);
+        var asking = new SubrequestStream(
+                subrequest, askedMethod, stream(), forwarded, client, facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
         waiting.setSubrequest(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));

@@ -79,6 +79,12 @@ public final class RequestFacts {
      */
     boolean isPathQuery;
 
+    /** Whether the response is only for the clients that pass a filter. */
+    boolean isProtected;
+
+    /** Whether the request has a body that could reach a protected page, if the application took it for a request. */
+    boolean bodyMayBypassFilters;
+
     /** The maximum body size, set by filters. */
     long maxBodyBytes;
 
@@ -221,6 +227,8 @@ public final class RequestFacts {
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
         isPathQuery = false;
+        isProtected = false;
+        bodyMayBypassFilters = false;
         user = null;
         soleForwardedFor = null;
         forwardedClient = null;

@@ -48,6 +48,7 @@ final class SubrequestStream implements ClientStream {
     private final int maxBodyBytes;
     private final ListenerHandle listener;
     private final ClientPeer peer;
+    private final Object origin;
     private final boolean isPathQuery;
 
     private final Consumer<LocalReply> done;
@@ -75,6 +76,7 @@ final class SubrequestStream implements ClientStream {
             Subrequest request,
             @Nullable String askedMethod,
             ClientStream from,
+            @Nullable InetAddress forwardedClient,
             InetAddress client,
             String requestId,
             Consumer<LocalReply> done) {
@@ -89,6 +91,7 @@ final class SubrequestStream implements ClientStream {
         this.listener = new ListenerHandle(
                 from.listener().name(), from.listener().port(), from.listener().counters());
         ClientPeer sender = from.peer();
+        this.origin = from.origin(forwardedClient);
         this.peer = new ClientPeer(
                 sender.addresses(),
                 client,
@@ -260,6 +263,12 @@ final class SubrequestStream implements ClientStream {
     @Override
     public ListenerHandle listener() {
         return listener;
+    }
+
+    /** Returns the origin of the request on whose behalf the subrequest is made. */
+    @Override
+    public Object origin(@Nullable InetAddress forwardedClient) {
+        return origin;
     }
 
     @Override

@@ -80,6 +80,10 @@ public final class AllowFilter implements RequestFilter {
         this.allows = spec instanceof AllowSpec;
     }
 
+    boolean allows() {
+        return allows;
+    }
+
     @Override
     public String name() {
         return allows ? "allow" : "deny";

@@ -121,6 +121,8 @@ public final class FilterChain {
 
     private final boolean readsPath;
     private final boolean rewritesPaths;
+    private final boolean admitsOnlySome;
+    private final boolean judgesEachRequest;
 
     /**
      * @param specs the specs from which {@code filters} were compiled, in the same order; empty for a built-in chain
@@ -149,6 +151,9 @@ public final class FilterChain {
         this.filters = filters.toArray(RequestFilter[]::new);
         this.rewrites = List.copyOf(rewrites);
         this.knowsAllRewrites = knowsAllRewrites;
+        this.admitsOnlySome =
+                accessProtection.stream().anyMatch(filter -> !(filter instanceof AllowFilter list) || list.allows());
+        this.judgesEachRequest = accessProtection.stream().anyMatch(filter -> !(filter instanceof AllowFilter));
         this.readsPath = filters.stream().anyMatch(RequestFilter::readsPath);
         this.rewritesPaths = specs.stream()
                 .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
@@ -521,6 +526,16 @@ public final class FilterChain {
     /** Returns whether any filter controls access to the application. */
     public boolean decidesAccess() {
         return !accessProtection.isEmpty();
+    }
+
+    /** Returns whether the application has an access filter other than a deny list for all requests. */
+    public boolean admitsOnlySome() {
+        return admitsOnlySome;
+    }
+
+    /** Returns whether a client that passes with one request might be refused with another, or be named as another user. */
+    public boolean judgesEachRequest() {
+        return judgesEachRequest;
     }
 
     /**

@@ -20,6 +20,7 @@ import io.scrimplb.proxy.transport.loop.SendBuffer;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
 import io.scrimplb.proxy.transport.socket.KernelSocket;
+import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -201,13 +202,13 @@ final class H1ClientStream implements ClientStream {
     }
 
     @Override
-    public void bind(BoundConnections.Connection toEndpoint) {
+    public void bind(BoundConnections.Connection toEndpoint, @Nullable InetAddress forwardedClient) {
         BoundConnections present = bound;
         if (present == null) {
             present = new BoundConnections();
             bound = present;
         }
-        present.add(toEndpoint);
+        present.add(toEndpoint, forwardedClient);
     }
 
     void closeBound() {

@@ -10,11 +10,11 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.BoundConnections;
+import io.scrimplb.proxy.exchange.ConnectionSharing;
 import io.scrimplb.proxy.exchange.EndpointSearch;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
-import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * at a time and is pooled while idle.
  *
  * <p>HTTP/1.1 matches responses to requests only by their order. Surplus bytes after a response would be taken as the
- * response to the next request, which usually comes from another client. A connection is therefore reused only if
- * {@link #isClean} returns true.
+ * response to the next request, so a connection is reused only if {@link #isClean} returns true. Against bytes that
+ * come later still, see {@link ConnectionSharing}.
  */
 final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         implements EndpointStream, PendingConnection, ConnectionPools.Connection, BoundConnections.Connection {
@@ -193,6 +193,14 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
+    public void reset() {
+        closing = true;
+        if (channel != null) {
+            LingeringClose.reset(channel);
+        }
+    }
+
+    @Override
     public long idleSinceNanos() {
         return idleSinceNanos;
     }
@@ -200,6 +208,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void setIdleSinceNanos(long nanos) {
         idleSinceNanos = nanos;
+    }
+
+    @Override
+    public void reserveFor(ConnectionSharing.Owner client) {
+        owner = client;
     }
 
     @Override
@@ -227,13 +240,12 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
             borrower.borrowFor(exchange.clientKey());
         }
-        EndpointSearch search = Objects.requireNonNull(exchange).search();
+        Exchange current = Objects.requireNonNull(exchange);
+        EndpointSearch search = current.search();
         distrusted = search.expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
-        boolean addsClose = distrusted || (request.bodyStart() != BodyStart.HARMLESS && !search.headAsksToClose());
+        boolean addsClose = distrusted || (current.bodyEndsConnection() && !search.headAsksToClose());
         closing |= addsClose;
-        if (search.hasBody()) {
-            owner = search.sender();
-        }
+
         output.send(request, addsClose);
     }
 

@@ -35,6 +35,8 @@ public final class ResponseHead {
     /** Whether the response requests connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
     public boolean connectionLogin;
 
+    public boolean setsCookie;
+
     /**
      * Whether the head needed repair or used Transfer-Encoding where it is not allowed. It is then uncertain where the
      * response ends, so the connection must not be reused.
@@ -122,11 +124,14 @@ public final class ResponseHead {
         }
         upgradeLine = -1;
         connectionLogin = false;
+        setsCookie = false;
         for (int i = 0; i < lines.count; i++) {
             if (lines.kind[i] == HeaderField.UPGRADE) {
                 upgradeLine = i;
             } else if (lines.kind[i] == HeaderField.AUTHENTICATE) {
                 connectionLogin |= HeaderField.offersConnectionLogin(head, lines.valueStart[i], lines.valueEnd[i]);
+            } else {
+                setsCookie |= Ascii.equals(head, lines.nameStart[i], lines.nameEnd[i], "set-cookie");
             }
         }
         return null;

@@ -30,6 +30,11 @@ public record Route(@Nullable FilterChain filters, Upstream upstream, RequestCou
         return upstream == Upstream.NOBODY || decidesAccess() || (filters != null && filters.protectsSomePaths());
     }
 
+    /** Returns whether the route may refuse a client that another route admits. */
+    boolean protectsMoreThan(Route other) {
+        return hasProtection() && (filters == null || filters.protectsMoreThan(other.filters));
+    }
+
     /** Returns a copy that is exempt from the HTTPS redirect. */
     public Route asPlain() {
         return new Route(filters, upstream, counters, true);

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
@@ -31,6 +32,9 @@ public final class Snapshot {
     private final Deadlines deadlines;
     private final Duration connectTimeout;
     private final ProxyTrust trust;
+
+    /** Built for the first request with a body. Two event loops may both build it, with the same result. */
+    private volatile @Nullable ProtectedServers protectedServers;
 
     /** The timeouts from {@link TimeoutSpec} in nanoseconds, and the minimum client rate from {@link LimitSpec}. */
     public record Deadlines(
@@ -115,6 +119,27 @@ public final class Snapshot {
             }
         }
         return null;
+    }
+
+    /**
+     * Returns whether another request to the server of a route could meet access filters that this request has not passed.
+     * Any route of the same host counts, because its server may be the same although it is away or has another address.
+     */
+    public boolean hasProtectionBeside(Route route, ListenerHandle listener, RequestHead head) {
+        FilterChain own = route.filters();
+        if (own != null && own.judgesEachRequest()) {
+            return true;
+        }
+        RouteTable routes = routes(listener);
+        if (routes != null && routes.isDivided(head) && routes.anyRoute(head, other -> other.protectsMoreThan(route))) {
+            return true;
+        }
+        ProtectedServers servers = protectedServers;
+        if (servers == null) {
+            servers = new ProtectedServers(upstreams.values());
+            protectedServers = servers;
+        }
+        return servers.haveMoreThan(route.upstream());
     }
 
     /**

@@ -64,14 +64,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
         /**
          * Returns the client that has reserved this connection, or null if any client may use it. Compare the result
          * with {@code equals}.
-         *
-         * <p>Sending a request body reserves the connection. This prevents request smuggling, in which an endpoint
-         * mistakes leftover body bytes for the start of another client's request.
          */
         @Nullable
         Object owner();
 
         void close();
+
+        /** Closes the connection in a way that frees its local port at once. */
+        void reset();
 
         /** Returns the connection's heap usage in bytes. */
         int heapBytes();
@@ -89,24 +89,21 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
     /**
      * Takes a connection from the pool.
      *
-     * <p>A request body could hide a smuggled request. After carrying a body, a connection is therefore reused only for
-     * the same client. That client's next upload gets the same connection if possible, so that the others stay shared.
-     *
-     * @param sender identifies the client; see {@link Connection#owner}
+     * @param client the {@linkplain Connection#owner owner} whose connections may be used, or null for none
+     * @param personal false to prefer a connection that has no owner, and true to rule it out
      * @param maxIdleNanos the longest acceptable idle time
      * @return a connection, or null if none is suitable
      */
-    public @Nullable C take(EndpointState endpoint, Object sender, boolean hasBody, long nowNanos, long maxIdleNanos) {
+    public @Nullable C take(
+            EndpointState endpoint, @Nullable Object client, boolean personal, long nowNanos, long maxIdleNanos) {
         List<C> pool = pools.get(endpoint);
         while (pool != null && !pool.isEmpty()) {
-            int index = findNewest(pool, hasBody ? sender : null, nowNanos, maxIdleNanos);
-            if (index < 0) {
-                index = findNewest(pool, hasBody ? null : sender, nowNanos, maxIdleNanos);
+            int index = findNewest(pool, personal ? client : null, nowNanos, maxIdleNanos);
+            if (index < 0 && !personal && client != null) {
+                index = findNewest(pool, client, nowNanos, maxIdleNanos);
             }
             if (index < 0) {
-                if (shouldMakeRoom(pool, nowNanos)) {
-                    closeOldest(pool);
-                }
+                makeRoom(pool, nowNanos);
                 break;
             }
             C found = pool.remove(index);
@@ -122,11 +119,19 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
     }
 
     /**
-     * Decides whether to close the oldest idle connection before opening a new one. Idle connections can pile up when
+     * Closes the oldest idle connection, if necessary, before a new one is opened. Idle connections can pile up when
      * each is usable by only one client. Left open, they could occupy all of the endpoint's workers.
      */
-    private boolean shouldMakeRoom(List<C> pool, long nowNanos) {
-        return pool.size() >= MAX_PASSED_OVER || nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS;
+    private void makeRoom(List<C> pool, long nowNanos) {
+        if (nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS) {
+            closeOldest(pool);
+        } else if (pool.size() >= MAX_PASSED_OVER) {
+            // This can happen for every request. An orderly close blocks its local port for a minute (TIME_WAIT), so
+            // the
+            // usual 28,000 ports would last for only 470 requests a second.
+            idleCount--;
+            pool.remove(0).reset();
+        }
     }
 
     /**

@@ -87,7 +87,7 @@ class UntrustedMessagesIT {
                 "the problem",
                 () -> balancer.admin().get("/api/v1/status").body().contains("surplus bytes"));
         assertThat(balancer.admin().get("/api/v1/status").body())
-                .contains("site sends more than", "Content-Length must count bytes", "reuse-connections: false");
+                .contains("site sends more than", "Content-Length must count bytes");
         assertThat(arrived("")).contains("connection=close");
     }
 

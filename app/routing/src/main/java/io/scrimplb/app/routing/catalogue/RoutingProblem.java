@@ -153,11 +153,10 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
                     "{endpoint} sent surplus bytes after the end of a response, which on a reused"
-                            + " connection could reach another client. To prevent this, connections to this instance"
+                            + " connection would corrupt the next response. To prevent this, connections to this instance"
                             + " will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
-                            + " must have no body, and the body of each request must be read. As a workaround,"
-                            + " set 'reuse-connections: false' for the application.")
+                            + " must have no body, and the body of each request must be read.")
             .withCondition("surplus")),
     UNTRUSTED_PROXY(warning(
             "proxy",

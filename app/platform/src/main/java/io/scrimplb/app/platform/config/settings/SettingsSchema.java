@@ -132,11 +132,8 @@ public final class SettingsSchema {
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
                     "reuse-connections",
                     ScalarTypes.BOOLEAN,
-                    "If false, each HTTP/1.1 connection to the application serves one request. This is"
-                            + " slower, but leftover data cannot end up in another client's request or response."
-                            + " Use it if the application handles only one connection at a time,"
-                            + " sends more than its Content-Length, or does not read"
-                            + " request bodies. NTLM logins fail if this key is false.")
+                    "If false, each HTTP/1.1 connection to the application serves one request. Use it if the"
+                            + " application handles only one connection at a time. NTLM logins fail if this key is false.")
             .defaultsTo("true");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",
