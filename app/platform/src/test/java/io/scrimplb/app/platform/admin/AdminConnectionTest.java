@@ -35,7 +35,11 @@ class AdminConnectionTest {
             null,
             new ResourceTable(List.of(
                     new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
-                    new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())))),
+                    new ResourceTable.Page(
+                            "PUT",
+                            "/thing",
+                            Access.READ,
+                            request -> Reply.text(201, new String(request.body(), StandardCharsets.UTF_8))))),
             Optional::empty,
             false);
     private AdminPipeline pipeline = new AdminPipeline(handler, AdminConnection.Timeouts.DEFAULT);
