@@ -82,7 +82,10 @@ class AddressesIT {
                 .environment("SCRIMP_PUSH_PERIOD", "1h")
                 .start()
                 .awaitLog("published " + fabric.address(1));
-        backend();
+        launch("host1", "backend", "--app", "shop=8081,shop.test@" + LISTEN)
+                .environment("SCRIMP_PROVIDER", "file")
+                .environment("SCRIMP_PROVIDER_CONFIG_PATH", seeds.toString())
+                .start();
         Waiting.until("routed", () -> answer().equals("a"));
 
         loseAddress("lb1", fabric.address(1));

@@ -111,16 +111,16 @@ class AuthenticationTest {
     }
 
     @Test
-    void missingAndAmbiguousTokensAreRefusedButNotCounted() {
+    void missingAndAmbiguousTokensIdentifyNobodyAndAreNotCounted() throws Exception {
         Authentication authentication = authentication(WEAK, KEY);
+        List<List<String>> headers =
+                List.of(List.of(), List.of("Basic " + WEAK), List.of("Bearer " + WEAK, "Bearer " + WEAK));
         for (int i = 0; i < 2 * BURST; i++) {
-            assertThat(refused(authentication, "203.0.113.7").status()).isEqualTo(401);
-            assertThat(refused(authentication, "203.0.113.7", "Basic " + WEAK).status())
-                    .isEqualTo(401);
-            assertThat(refused(authentication, "203.0.113.7", "Bearer " + WEAK, "Bearer " + WEAK)
-                            .status())
-                    .isEqualTo(401);
+            for (List<String> sent : headers) {
+                assertThat(authentication.identify(sent, client("203.0.113.7"))).isEqualTo(Caller.ANONYMOUS);
+            }
         }
+        assertThat(caller(authentication, WEAK)).isEqualTo(Caller.ADMIN);
     }
 
     @Test
