@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.platform.feature.Features;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
@@ -126,16 +127,19 @@ public final class BackendCore {
 
     /** Completes the backend after all modules have added their features. Call it once. */
     public Features assemble() {
-        add(Feature.onOpen(to -> {
-            to.addListener(status);
-            to.addProblems(watch::problems);
-            if (files.isPresent()) {
-                to.addProblems(files.get()::problems);
+        add(new Feature() {
+            @Override
+            public void open(FeatureContext to) throws StartException {
+                to.addListener(status);
+                to.addProblems(watch::problems);
+                if (files.isPresent()) {
+                    to.addProblems(files.get()::problems);
+                }
+                watch.open();
+                to.addCheck(watch::check);
+                to.addResources(List.of(ReloadResource.of(Role.BACKEND, BackendCore.this::reload)));
             }
-            watch.check();
-            to.addCheck(watch::check);
-            to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
-        }));
+        });
         return features;
     }
 

@@ -29,6 +29,7 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -163,12 +164,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     @Override
-    public void open(FeatureContext context) {
+    public void open(FeatureContext context) throws StartException {
         context.addProblems(this::problems);
         context.addProblems(watch::problems);
         context.addProblems(staticBackends::problems);
         context.addProblems(() -> hasOtherBalancers() ? staticBackends.localHostWarnings() : List.of());
-        watch.check();
+        watch.open();
         context.addCheck(watch::check);
         if (listen.open()) {
             context.addProblems(missingAddresses);

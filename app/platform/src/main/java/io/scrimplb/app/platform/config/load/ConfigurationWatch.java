@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.config.file.FileTimes;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ public final class ConfigurationWatch {
 
     private final LoadedConfig started;
     private final FileTimes times;
+    private final EmptyFileCheck emptyFile;
     private final Role role;
     private final Optional<Path> file;
     private final Problems problems = new Problems();
@@ -50,6 +52,7 @@ public final class ConfigurationWatch {
     public ConfigurationWatch(LoadedConfig started, Role role, Optional<SavedStates> files) {
         this.times = new FileTimes(files, "configuration-times");
         this.started = started.map(config -> config.datedBy(times));
+        this.emptyFile = new EmptyFileCheck(files);
         this.role = role;
         // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
         this.file = started.file().filter(Files::isRegularFile);
@@ -61,6 +64,21 @@ public final class ConfigurationWatch {
     /** Returns the configuration with which the process started. Unlike the original, it has the right time of its file. */
     public LoadedConfig started() {
         return started;
+    }
+
+    /**
+     * Accepts the configuration with which the process started.
+     *
+     * @throws StartException if the file has been emptied of security settings since the last run
+     */
+    public void open() throws StartException {
+        Optional<Problem> loss = emptyFile.objectionTo(started);
+        if (loss.isPresent()) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION, loss.get().toString());
+        }
+        emptyFile.remember(started);
+        check();
     }
 
     private void markRead() {
@@ -85,9 +103,12 @@ public final class ConfigurationWatch {
                     started,
                     current,
                     role,
-                    fresh -> objection = check.apply(fresh),
+                    fresh -> objection = emptyFile.objectionTo(fresh).or(() -> check.apply(fresh)),
                     apply.andThen(fresh -> current = fresh));
             times.save();
+            if (result.applied()) {
+                emptyFile.remember(current);
+            }
             refused = !result.applied();
             errors = refused && objection.isEmpty() ? result.errors() : List.of();
             needRestart = refused ? needRestart : result.needRestart();
@@ -106,6 +127,7 @@ public final class ConfigurationWatch {
      */
     public void check() {
         times.save();
+        emptyFile.save();
         if (file.isEmpty() || !loading.tryLock()) {
             return;
         }

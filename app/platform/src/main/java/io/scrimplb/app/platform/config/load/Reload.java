@@ -1,8 +1,6 @@
 package io.scrimplb.app.platform.config.load;
 
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.SettingProblem;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.config.ConfigSchema;
@@ -10,7 +8,6 @@ import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.config.ScrimpSchema;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.membership.Role;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -65,7 +62,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             Consumer<LoadedConfig> apply) {
         try {
             LoadedConfig fresh = started.source().load();
-            Optional<Problem> objection = lossByEmptyFile(current).or(() -> check.apply(fresh));
+            Optional<Problem> objection = check.apply(fresh);
             if (objection.isPresent()) {
                 throw new ConfigException(List.of(objection.get()));
             }
@@ -84,26 +81,6 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.error("not reloaded, please report this: {}", e.toString());
             return new Reload(false, List.of("internal error, please report this: " + e), List.of(), List.of());
         }
-    }
-
-    /** Objects if the file has lost all its content, and with it a security setting. */
-    private static Optional<Problem> lossByEmptyFile(LoadedConfig current) {
-        String file = current.file()
-                .filter(ConfigLoader::hasNoSettings)
-                .map(Path::toString)
-                .orElse("");
-        return current.values().stream()
-                .filter(value -> value.origin() instanceof ValueOrigin.InFile place
-                        && place.file().equals(file))
-                .map(value -> topKey(value.path()))
-                .filter(name ->
-                        current.schema().root().keys().stream().anyMatch(key -> key.matches(name) && key.protects()))
-                .findFirst()
-                .map(name -> SettingProblem.VALUE_INVALID.at(
-                        new ValueOrigin.InFile(file, 0, 0),
-                        "",
-                        "has no settings, so '" + name
-                                + "' would be lost; restore them, or write {} if that is intended"));
     }
 
     /** Returns this result together with the errors of the application files. */

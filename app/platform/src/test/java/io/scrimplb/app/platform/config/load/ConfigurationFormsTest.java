@@ -8,6 +8,10 @@ import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.Loading;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.process.PatientWorker;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,19 +48,38 @@ class ConfigurationFormsTest {
         "'allow: private', '# nothing', false",
         "'listen-address: 127.0.0.1', '', false",
         "'allowed-domains: a.test', '# nothing', false",
+        "'filters: [{deny: 10.0.0.1}]', '# nothing', false",
         "'allow: private', '{}', true",
         "'push-period: 5s', '# nothing', true"
     })
-    void aReloadLosesProtectionOnlyIfTheFileSaysSo(String before, String after, boolean applied) throws Exception {
-        LoadedConfig started = Loading.text(directory, "scrimp.yaml", before)
-                .as(Role.LOAD_BALANCER)
-                .load();
-        Files.writeString(directory.resolve("scrimp.yaml"), after);
+    void protectionIsLostOnlyIfTheFileSaysSo(String before, String after, boolean accepted) throws Exception {
+        Loading loading = Loading.text(directory, "scrimp.yaml", before).as(Role.LOAD_BALANCER);
+        try (SavedStates files = savedStates()) {
+            ConfigurationWatch watch = open(loading, files);
+            Files.writeString(directory.resolve("scrimp.yaml"), after);
 
-        Reload reload = Reload.run(started, Role.LOAD_BALANCER, fresh -> {});
+            assertThat(watch.reload(fresh -> {}).applied()).isEqualTo(accepted);
+        }
 
-        assertThat(reload.applied()).isEqualTo(applied);
-        assertThat(reload.errors()).allSatisfy(error -> assertThat(error).contains("write {}"));
+        try (SavedStates files = savedStates()) {
+            if (!accepted) {
+                assertThatThrownBy(() -> open(loading, files))
+                        .isInstanceOf(StartException.class)
+                        .hasMessageContaining("write {}");
+                Files.writeString(directory.resolve("scrimp.yaml"), "{}");
+            }
+            assertThat(open(loading, files).problems()).isEmpty();
+        }
+    }
+
+    private SavedStates savedStates() {
+        return new SavedStates(new StateDirectory(directory.resolve("state")), PatientWorker::new);
+    }
+
+    private static ConfigurationWatch open(Loading loading, SavedStates files) throws Exception {
+        var watch = new ConfigurationWatch(loading.load(), Role.LOAD_BALANCER, Optional.of(files));
+        watch.open();
+        return watch;
     }
 
     @ParameterizedTest
