@@ -15,6 +15,7 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -202,7 +203,7 @@ class OperatorDrainTest {
         return content == null ? Reply.text(404, "none") : json(content);
     }
 
-    private Reply changed(AdminRequest request) {
+    private Reply changed(AdminRequest request) throws IOException {
         changes.add(request.variable("kind") + "/" + request.variable("name") + " " + request.text());
         return json("{\"message\":\"saved on 2 of 2\"}");
     }
