@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.load;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -57,7 +58,7 @@ final class EmptyFileCheck {
     synchronized void remember(LoadedConfig config) {
         String file = config.file().map(Path::toString).orElse("");
         keys = config.schema().root().keys().stream()
-                .filter(Key::protects)
+                .filter(key -> key.protects() || key.matches(SettingsLayer.FILTERS))
                 .map(Key::name)
                 .filter(key -> valuesOf(config, key)
                         .anyMatch(value -> value.origin() instanceof ValueOrigin.InFile place
