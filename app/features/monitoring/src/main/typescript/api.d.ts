@@ -84,6 +84,7 @@ declare namespace Api {
     protocol?: string;
     redirect?: string;
     replace?: string[];
+    'replaced-hashes'?: Record<string, string>;
     'sleep-after'?: string;
   }
 

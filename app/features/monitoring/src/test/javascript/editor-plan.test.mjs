@@ -131,6 +131,14 @@ test('the settings of a labelled container go into an override, which says what 
   assert.deepEqual(removed.body, { replace: ['password'] });
 });
 
+test('a list that admits nobody survives an edit of something else', async () => {
+  const header = { headers: [{ name: 'X-A', value: 'b' }] };
+  for (const closed of [{ password: [] }, { login: { name: 'sso', emails: [] } }, { allow: [] }]) {
+    const [step] = await stepsFor('wiki', existing({}, closed), header);
+    assert.deepEqual(step.body, { ...closed, header: ['X-A: b'] });
+  }
+});
+
 const SPLIT = { ...existing({}, { password: ANNA }), ...inFile() };
 const TO_OVERRIDE = 'PUT config/applications/wiki?strict=true';
 const TO_FILE = 'POST local-applications';
@@ -216,7 +224,7 @@ async function writesOfMove(keys) {
 
 test('a move puts the password into the override before it takes it out of the file', async () => {
   assert.deepEqual(await writesOfMove({ password: ANNA }), [
-    ['PATCH config/applications/wiki', { password: ANNA, replace: ['password'] }],
+    ['PATCH config/applications/wiki', { password: ANNA, replace: ['password'], 'replaced-hashes': { password: 'none' } }],
     ['POST local-applications', { password: null }],
     ['PATCH config/applications/wiki', { replace: null }],
   ]);

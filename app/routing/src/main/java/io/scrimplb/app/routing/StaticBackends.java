@@ -17,12 +17,14 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -42,19 +44,25 @@ public final class StaticBackends implements AutoCloseable {
     private static final Duration WAIT = Duration.ofSeconds(5);
 
     private final WatchedHosts hosts;
+    private final BiPredicate<String, HostPort> isOwn;
     private final Consumer<List<StaticBackend>> changed;
     private List<Application> configured = List.of();
 
     /** The applications whose addresses the listener has, or null before it has been called. */
     private volatile @Nullable List<StaticBackend> published;
 
-    /** @param changed called with all applications when one of them or an address changes; must not block */
-    public StaticBackends(HostLookup lookup, Consumer<List<StaticBackend>> changed) {
-        this(new WatchedHosts(lookup, StaticBackends::chooseFamily), changed);
+    /**
+     * @param isOwn tells whether a local address in the named shared document means this machine
+     * @param changed called with all applications when one of them or an address changes; must not block
+     */
+    public StaticBackends(
+            HostLookup lookup, BiPredicate<String, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
+        this(new WatchedHosts(lookup, StaticBackends::chooseFamily), isOwn, changed);
     }
 
-    StaticBackends(WatchedHosts hosts, Consumer<List<StaticBackend>> changed) {
+    StaticBackends(WatchedHosts hosts, BiPredicate<String, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
         this.hosts = hosts;
+        this.isOwn = isOwn;
         this.changed = changed;
         hosts.onChange(() -> {
             // At startup, one result for all names suffices.
@@ -132,46 +140,55 @@ public final class StaticBackends implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns a warning for each shared application with a {@linkplain LocalHosts local host}. Reads the network interfaces. */
-    public synchronized List<Problem> localHostWarnings() {
-        List<Application> shared = configured.stream()
+    /** Returns a problem for each shared application that this load balancer cannot reach at a local address. */
+    public synchronized List<Problem> foreignAddresses() {
+        Map<String, Problem> problems = new LinkedHashMap<>();
+        for (Application backend : foreign(configured)) {
+            ApplicationFlag flag = ApplicationFlag.of(backend);
+            String target = new ApplicationFlag(
+                            flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of())
+                    .text();
+            problems.putIfAbsent(
+                    backend.name(),
+                    RoutingProblem.SHARED_ADDRESS_LOCAL.about(
+                            backend.name(), arg("address", addressOf(backend)), arg("target", target)));
+        }
+        return List.copyOf(problems.values());
+    }
+
+    /** Returns the shared endpoints whose {@linkplain LocalHosts local host} means another machine. */
+    private List<Application> foreign(List<Application> backends) {
+        List<Application> others = backends.stream()
                 .filter(backend -> backend.origin().kind() == Origin.Kind.DOCUMENT && backend.hasPort())
+                .filter(backend -> !isOwn.test(backend.name(), addressOf(backend)))
                 .toList();
-        if (shared.isEmpty()) {
-            return List.of();
+        if (others.isEmpty()) {
+            return others;
         }
         LocalHosts local = LocalHosts.read();
-        Map<String, Problem> warnings = new LinkedHashMap<>();
-        for (Application backend : shared) {
-            HostPort address = addressOf(backend);
-            if (local.contains(address.host(), hosts.resolution(address).addresses())) {
-                ApplicationFlag flag = ApplicationFlag.of(backend);
-                String target = new ApplicationFlag(
-                                flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of())
-                        .text();
-                warnings.putIfAbsent(
-                        backend.name(),
-                        RoutingProblem.SHARED_ADDRESS_LOCAL.about(
-                                backend.name(), arg("address", address), arg("target", target)));
-            }
-        }
-        return List.copyOf(warnings.values());
+        return others.stream()
+                .filter(backend -> local.contains(
+                        addressOf(backend).host(),
+                        hosts.resolution(addressOf(backend)).addresses()))
+                .toList();
     }
 
     /** Resolves the endpoints, and groups those that differ only in their address. */
     private List<StaticBackend> applications(List<Application> backends) {
         // The sets remove duplicates, because two host names may resolve to the same address.
         Map<Application, Set<InetSocketAddress>> grouped = new LinkedHashMap<>();
+        Set<Application> foreign = new HashSet<>(foreign(backends));
         for (Application backend : backends) {
+            boolean isReachable = backend.hasPort() && !foreign.contains(backend);
             grouped.computeIfAbsent(backend.at(Application.NO_PORT, null), first -> new LinkedHashSet<>())
-                    .addAll(backend.hasPort() ? resolved(addressOf(backend)) : List.of());
+                    .addAll(isReachable ? resolved(addressOf(backend)) : List.of());
         }
         return grouped.entrySet().stream()
                 .map(group -> new StaticBackend(group.getKey(), List.copyOf(group.getValue())))
                 .toList();
     }
 
-    private static HostPort addressOf(Application backend) {
+    static HostPort addressOf(Application backend) {
         return new HostPort(Objects.requireNonNullElse(backend.host(), "127.0.0.1"), backend.applicationPort());
     }
 

@@ -51,6 +51,7 @@ class StaticBackendsTest {
                     timers,
                     lookup -> lookups.execute(lookup),
                     lookup -> lookups.execute(lookup)),
+            (name, address) -> true,
             changes::add);
 
     private InetAddress[] lookUp(String name) throws UnknownHostException {
@@ -196,6 +197,7 @@ class StaticBackendsTest {
         dns.put("shop", List.of("192.0.2.1"));
         try (var tested = new StaticBackends(
                 name -> name.equals("shop") || answered.join() ? lookUp(name) : null,
+                (name, address) -> true,
                 applications -> latest.set(applications.get(0).addresses()))) {
             tested.use(() -> shop("shop"));
             tested.useSoon(() -> shop(names));
@@ -229,6 +231,7 @@ class StaticBackendsTest {
                     }
                     return lookUp(name);
                 },
+                (name, address) -> true,
                 applications -> latest.set(applications.get(0).addresses()))) {
             tested.use(() -> shop("shop.test"));
             await().until(() -> latest.get().contains(at("192.0.2.1")));

@@ -5,6 +5,7 @@ import io.scrimplb.app.access.abuse.SharedRateLimits;
 import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.access.auth.AuthContext;
 import io.scrimplb.app.access.auth.oidc.Logouts;
+import io.scrimplb.app.access.auth.oidc.RemovedUsers;
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.access.cli.BanCommand;
 import io.scrimplb.app.access.cli.ConsoleCommand;
@@ -55,7 +56,8 @@ public final class AccessModule implements FeatureModule {
 
     @Override
     public List<MergedFiles> mergedOnRestore() {
-        return List.of(MergedFiles.ofTable(Logouts.FILE, Json::parse));
+        return List.of(
+                MergedFiles.ofTable(Logouts.FILE, Json::parse), MergedFiles.ofTable(RemovedUsers.FILE, Json::parse));
     }
 
     @Override
@@ -72,20 +74,24 @@ public final class AccessModule implements FeatureModule {
                 balancer.peers(),
                 Worker.named("rate-limits"),
                 System::nanoTime);
+        var removedUsers =
+                new RemovedUsers(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("removed-users"));
         var auth = new AuthFeature(() -> new AuthContext(
                 Worker::named,
                 identity::accepted,
-                () -> Logouts.open(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("logouts")),
+                () -> Logouts.open(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("logouts"))
+                        .including(removedUsers),
                 balancer.metrics(),
                 bans::countFailedLogin,
                 applyAgain,
                 proxy::reviewAccess,
                 AuthContext.SERVICE_TIMEOUT));
         var console = new ConsoleFeature(
-                settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
+                settings, balancer.access(), auth, removedUsers, balancer.admin(), balancer::adminSources, applyAgain);
         balancer.add(
                 bans,
                 rates,
+                removedUsers,
                 Feature.onOpen(to -> to.addResources(to.afterCatchUp(new BanResources(bans).resources()))));
         balancer.add(FeatureGroup.LOGINS, auth);
         balancer.add(FeatureGroup.CONSOLE, console);

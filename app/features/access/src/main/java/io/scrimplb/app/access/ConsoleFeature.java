@@ -2,6 +2,8 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.api.ConsoleDomain;
 import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.access.api.UserSessionsResource;
+import io.scrimplb.app.access.auth.oidc.RemovedUsers;
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.platform.admin.AdminSources;
@@ -11,6 +13,7 @@ import io.scrimplb.app.platform.feature.AdminAddress;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
+import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
@@ -27,6 +30,7 @@ public final class ConsoleFeature implements Feature {
     private final Supplier<Optional<ConsoleConfig>> config;
     private final AccessControl access;
     private final SessionResources sessions;
+    private final UserSessionsResource userSessions;
     private final AdminAddress admin;
     private final Supplier<AdminSources> pages;
     private final Runnable bindAgain;
@@ -44,16 +48,16 @@ public final class ConsoleFeature implements Feature {
             Supplier<LoadBalancerConfig> settings,
             AccessControl access,
             AuthFeature auth,
+            RemovedUsers removedUsers,
             AdminAddress admin,
             Supplier<AdminSources> pages,
             Runnable bindAgain) {
         this.config = () -> settings.get().section(ConsoleConfig.class);
         this.access = access;
-        this.sessions = new SessionResources(
-                access.sessions(rule ->
-                        settings.get().section(ConsoleConfig.class).flatMap(console -> console.sessionTime(rule))),
-                config,
-                auth::passwords);
+        ConsoleSessions issued = access.sessions(
+                rule -> settings.get().section(ConsoleConfig.class).flatMap(console -> console.sessionTime(rule)));
+        this.sessions = new SessionResources(issued, config, auth::passwords);
+        this.userSessions = new UserSessionsResource(removedUsers, issued, config);
         this.admin = admin;
         this.pages = pages;
         this.bindAgain = bindAgain;
@@ -62,6 +66,7 @@ public final class ConsoleFeature implements Feature {
     @Override
     public void open(FeatureContext context) {
         context.addResources(sessions.resources(() -> url, admin::address));
+        context.addResources(List.of(userSessions.resource()));
         context.addProblems(() -> config.get().isPresent() && access.keys().isEmpty()
                 ? List.of(AccessProblem.CONSOLE_WITHOUT_SECRET.of())
                 : List.of());

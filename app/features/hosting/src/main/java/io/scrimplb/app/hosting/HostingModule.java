@@ -3,6 +3,7 @@ package io.scrimplb.app.hosting;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments;
 import io.scrimplb.app.hosting.announce.HostedApplications;
 import io.scrimplb.app.hosting.announce.LastChanges;
+import io.scrimplb.app.hosting.announce.UserRemoval;
 import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.cli.ApplicationCommands;
@@ -11,18 +12,26 @@ import io.scrimplb.app.hosting.cli.DefinitionCommands;
 import io.scrimplb.app.hosting.cli.DeployCommand;
 import io.scrimplb.app.hosting.cli.DrainCommand;
 import io.scrimplb.app.hosting.cli.MaintenanceCommand;
+import io.scrimplb.app.hosting.cli.RemoveUserCommand;
 import io.scrimplb.app.hosting.cli.ReopenCommand;
 import io.scrimplb.app.hosting.config.DockerSchema;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.io.TimeLimit;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Manages the applications on this machine: application files, containers, deploys, sleep and announcements. */
@@ -35,7 +44,17 @@ public final class HostingModule implements FeatureModule {
     @Override
     public List<String> commandNames() {
         return List.of(
-                "add", "edit", "show", "maintenance", "remove", "reopen", "confirm", "reload", "deploy", "drain");
+                "add",
+                "edit",
+                "show",
+                "maintenance",
+                "remove",
+                "remove-user",
+                "reopen",
+                "confirm",
+                "reload",
+                "deploy",
+                "drain");
     }
 
     @Override
@@ -47,6 +66,7 @@ public final class HostingModule implements FeatureModule {
             case "show" -> new DefinitionCommands(context).show();
             case "maintenance" -> new MaintenanceCommand(context).spec();
             case "remove" -> new ApplicationCommands(context).remove();
+            case "remove-user" -> new RemoveUserCommand(context).spec();
             case "reopen" -> new ReopenCommand(context).spec();
             case "confirm" -> new ConfirmCommand(context).spec();
             case "reload" -> new ApplicationCommands(context).reload();
@@ -74,19 +94,23 @@ public final class HostingModule implements FeatureModule {
             var history =
                     new LastChanges(hosted.changes(), documents, balancer.store(), balancer.config(), balancer.files());
             own.setHistory(history);
-            context.addResources(ApplicationResources.of(
-                    hosted,
-                    Optional.of(documents),
-                    Optional.of(history),
-                    () -> balancer.config()
-                            .loaded()
-                            .config()
-                            .loadBalancer()
-                            .defaults()
-                            .with(balancer.config().shared())));
+            Supplier<ApplicationDefaults> defaults =
+                    () -> balancer.settings().defaults().with(balancer.config().shared());
+            var cluster = new UserRemoval.Cluster(documents, () -> definitions(balancer), defaults);
+            context.addResources(ApplicationResources.of(hosted, Optional.of(cluster), Optional.of(history), defaults));
         }));
         balancer.add(FeatureGroup.GOODBYE, Feature.onLeave(hosted.announcer()::announceDeparture));
         balancer.add(FeatureGroup.OWN_ENDPOINTS, hosted.local());
+    }
+
+    /** Returns the definitions of all sources, those in force first. Blocks. */
+    private static List<Definition> definitions(BalancerCore balancer) {
+        var all = new CompletableFuture<List<Definition>>();
+        balancer.control().runAfterAnnouncements(registry -> all.complete(registry.definitions()));
+        List<Definition> present = TimeLimit.awaitOrElse(all, Duration.ofSeconds(10), List.of());
+        return Stream.concat(balancer.control().status().registry().definitions().values().stream(), present.stream())
+                .distinct()
+                .toList();
     }
 
     @Override

@@ -32,11 +32,13 @@ final class ScrimpProgram {
 
     /** The headings of {@code --help}, each with its commands. Other commands are hidden. */
     private static final List<Map.Entry<String, List<String>>> GROUPS = List.of(
-            Map.entry("Run", List.of("lb", "backend", "orchestrator", "demo")),
+            Map.entry(
+                    "This machine",
+                    List.of("lb", "backend", "orchestrator", "demo", "config", "reload", "backup", "restore")),
             Map.entry("Applications", List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance")),
             Map.entry("Inspect", List.of("status", "console", "logs", "certs", "explain", "doctor")),
-            Map.entry("Access", List.of("invite", "members", "revoke", "token", "ban", "hash-password")),
-            Map.entry("This machine", List.of("config", "reload", "backup", "restore")));
+            Map.entry(
+                    "Access", List.of("invite", "members", "revoke", "token", "ban", "hash-password", "remove-user")));
 
     /** The commands that belong to no feature module. */
     private static final List<String> COMMON = List.of(

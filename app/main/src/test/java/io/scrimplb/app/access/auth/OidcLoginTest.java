@@ -64,6 +64,7 @@ class OidcLoginTest {
     private static final String CALLBACK = "https://wiki.test/.scrimp/login/sso/callback";
     private static final String LOGOUT = "https://wiki.test/.scrimp/login/sso/logout";
     private static final String CLUSTER_SECRET = ClusterSecret.generate().reveal();
+    private static final String ADMIN_TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
     private static final String SESSION = "__Host-scrimp_login.sso";
 
     private final TestProvider provider = new TestProvider(Clock.systemUTC());
@@ -106,7 +107,7 @@ class OidcLoginTest {
     private Path configure(String changing) throws IOException {
         String client = "'client-id': 'scrimp', 'client-secret': '" + TestProvider.SECRET + "'";
         String text = """
-                {'bind-address': '127.0.0.1', 'port': 0, 'admin-address': '127.0.0.1:0', 'cluster-secret': 'CLUSTER',
+                {'bind-address': '127.0.0.1', 'port': 0, 'admin-address': '127.0.0.1:0', 'cluster-secret': 'CLUSTER', 'admin-token': 'TOKEN',
                  'load-balancer-config': {'state-dir': 'DIR/state', 'trusted-proxies': '127.0.0.1', 'plain-ports': [PORT],
                   'https-redirect-port': 'off', 'tls-chain-location': 'DIR/chain.pem', 'tls-key-location': 'DIR/key.pem',
                   'access-log': {'format': 'json', 'target': 'DIR/access.log'},
@@ -146,6 +147,7 @@ class OidcLoginTest {
                 .replace("CLIENT", client)
                 .replace("CHANGING", changing)
                 .replace("DIR", directory.toString())
+                .replace("TOKEN", ADMIN_TOKEN)
                 .replace("CLUSTER", CLUSTER_SECRET);
         return Files.writeString(directory.resolve("lb.json"), text.replace('\'', '"'));
     }
@@ -189,7 +191,7 @@ class OidcLoginTest {
 
     private String admin(String path) throws IOException {
         int adminPort = balancer.adminAddress().orElseThrow().getPort();
-        return AdminClient.named(new HostPort("127.0.0.1", adminPort), Optional.empty())
+        return AdminClient.named(new HostPort("127.0.0.1", adminPort), Optional.of(ADMIN_TOKEN))
                 .get("/api/v1/" + path, PATIENCE)
                 .body();
     }
@@ -663,6 +665,30 @@ class OidcLoginTest {
                 .doesNotContain(provider.secrets)
                 .doesNotContain(browser.cookies("wiki.test").values())
                 .doesNotContain(TestProvider.parameters(url).get("state"), TestProvider.SECRET);
+    }
+
+    @Test
+    void removingAUserEndsAllTheirSessionsAndNoOtherUsers() throws IOException {
+        logIn(WIKI);
+        CookieClient colleague = browser;
+        browser = new CookieClient(port);
+        Consumer<ObjectNode> leaver = claims -> claims.put("email", "leaver@example.com");
+        logIn(WIKI, leaver);
+        logIn("https://sister.test/", leaver);
+
+        AdminClient.Reply reply = AdminClient.named(
+                        new HostPort(
+                                "127.0.0.1",
+                                balancer.adminAddress().orElseThrow().getPort()),
+                        Optional.of(ADMIN_TOKEN))
+                .send("DELETE", "/api/v1/users/Leaver@example.com/sessions", "", PATIENCE);
+
+        assertThat(reply.status()).as(reply.body()).isEqualTo(200);
+        assertThat(browser.open(WIKI).status()).isEqualTo(302);
+        assertThat(browser.open("https://sister.test/").status()).isEqualTo(302);
+        assertThat(colleague.open(WIKI).status()).isEqualTo(200);
+        // The provider still knows the user, and the rule for the domain still admits them.
+        await().until(() -> logIn(WIKI, leaver).status() == 200);
     }
 
     @Test

@@ -124,6 +124,7 @@ final class ChangeEventsTest {
         changeDeployments();
         changeRollouts();
         reopen();
+        removeAUser();
         forgetALoadBalancer();
         changeCredentials();
 
@@ -250,6 +251,17 @@ final class ChangeEventsTest {
         await().until(() -> assertNoEvent("POST reopenings?dry-run=true", route).status() == 200);
 
         assertEvent("POST reopenings", route, "wiki.test reopened by admin");
+    }
+
+    private void removeAUser() throws IOException {
+        Files.writeString(
+                directory.resolve("apps.d/team.yaml"),
+                "{domains: team.test, port: " + port + ", login: {name: sso, emails: bob@a.test}}");
+        await().until(() -> lb.plain("team.test", "GET /").status() != 404);
+
+        assertEvent("DELETE users/bob@a.test", "", "bob@a.test removed from the applications by admin");
+        assertNoEvent("DELETE users/bob@a.test", "");
+        assertEvent("DELETE users/bob@a.test/sessions", "", "bob@a.test logged out everywhere by admin");
     }
 
     private void forgetALoadBalancer() throws Exception {

@@ -75,8 +75,7 @@ class PasswordsInTwoPlacesTest {
     @Test
     void aChangedPasswordThatIsNotInForceIsReportedAndUnsetReturnsToIt() throws Exception {
         announce(ANNA);
-        put(OVERRIDE, "'password': ['anna:%1$s', 'bob:%1$s'], 'replace': ['password']".formatted(HASH));
-        assertThat(get("status")).doesNotContain("access-overridden");
+        put(OVERRIDE, BOB + ", 'replace': ['password']");
 
         announce(ANNA.replace("anna", "carl"));
         assertThat(get("status")).contains("access-overridden", "scrimp add site --unset password");
@@ -96,43 +95,6 @@ class PasswordsInTwoPlacesTest {
 
         announce(ANNA.replace("anna", "carl"));
         assertThat(get("status")).contains("access-overridden");
-    }
-
-    @Test
-    void aUserWhoIsRemovedFromAReplacedLabelIsReportedUntilTheOverrideDropsThemToo() throws Exception {
-        announce("'password': ['anna:%1$s', 'bob:%1$s']".formatted(HASH));
-        String all = "'password': ['anna:%1$s', 'bob:%1$s', 'carl:%1$s'], 'replace': ['password']".formatted(HASH);
-        put(OVERRIDE, all);
-        assertThat(get("status")).doesNotContain("access-overridden");
-
-        announce(ANNA);
-        assertThat(get("status")).contains("access-overridden");
-        put(OVERRIDE, all + ", 'compress': true");
-        assertThat(get("status")).contains("access-overridden");
-
-        put(OVERRIDE, all.replace("'bob:" + HASH + "', ", ""));
-        assertThat(get("status")).doesNotContain("access-overridden");
-        assertThat(balancer.status("bob:secret")).isEqualTo(401);
-    }
-
-    @Test
-    void aNetworkThatIsRemovedFromAReplacedLabelIsReportedUntilTheLabelAgreesOrIsGone() throws Exception {
-        announce("'allow': ['10.0.0.1', '10.0.0.2']");
-        balancer.command("add", "site", "--allow", "10.0.0.3");
-        balancer.stop();
-        balancer.start();
-        announce("'allow': ['10.0.0.2', '10.0.0.1']");
-        assertThat(get("status")).doesNotContain("access-overridden");
-
-        announce("'allow': '10.0.0.1'");
-        balancer.command("add", "site", "--allow", "10.0.0.4");
-        assertThat(get("status")).contains("access-overridden", "scrimp add site --unset allow");
-
-        announce("'allow': ['10.0.0.4', '10.0.0.3', '10.0.0.2', '10.0.0.1']");
-        assertThat(get("status")).doesNotContain("access-overridden");
-        announce("'compress': true");
-        assertThat(get("status")).doesNotContain("access-overridden");
-        assertThat(balancer.status("anna:secret")).isEqualTo(403);
     }
 
     @Test

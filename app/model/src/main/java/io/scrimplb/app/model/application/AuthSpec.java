@@ -43,8 +43,11 @@ public record AuthSpec(
     /** The {@code emails} entry that allows every user known to the provider. */
     public static final String EVERYBODY = "*";
 
+    /** The {@code emails} entry that stands for an empty list. It matches no address, whereas no entry matches all. */
+    public static final String NO_ADDRESS = "@";
+
     /** A placeholder that is never replaced, and so rejects all requests. */
-    public static final AuthSpec NOBODY = new AuthSpec(Map.of(), "", List.of(), List.of(), Optional.empty());
+    public static final AuthSpec NOBODY = new AuthSpec(Map.of(), "", List.of(NO_ADDRESS), List.of(), Optional.empty());
 
     /**
      * The options of HTTP Basic authentication.
@@ -146,8 +149,10 @@ public record AuthSpec(
      * @param isPrivate whether the account is outside the control of the domain's owner
      */
     public static boolean coversEmail(String entry, String email, boolean isPrivate) {
-        return entry.equals(EVERYBODY)
-                || (entry.startsWith("@") ? !isPrivate && email.endsWith(entry) : email.equals(entry));
+        if (entry.equals(EVERYBODY) || entry.equals(NO_ADDRESS)) {
+            return entry.equals(EVERYBODY);
+        }
+        return entry.startsWith("@") ? !isPrivate && email.endsWith(entry) : email.equals(entry);
     }
 
     public AuthSpec withService(Optional<LoginConfig> known) {

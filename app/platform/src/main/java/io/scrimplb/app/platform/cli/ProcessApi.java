@@ -91,6 +91,11 @@ public final class ProcessApi {
         return ask(() -> client.post(target));
     }
 
+    /** Like {@link #postIfThere}, for DELETE. */
+    public Optional<JsonNode> deleteIfThere(String target) {
+        return ask(() -> client.send("DELETE", target, ""));
+    }
+
     /**
      * Returns the load balancers' information about an application.
      *

@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.config;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +104,7 @@ public final class ChangeSummary {
         settings.remove(ApplicationSchema.NAME.name());
         settings.remove(FilterSchema.REPLACE.name());
         settings.remove(FilterSchema.REPLACED_HASHES.name());
+        settings.remove(DocumentSchema.LOCAL_TO.name());
         settings.values().removeIf(JsonNode::isNull);
         return settings;
     }

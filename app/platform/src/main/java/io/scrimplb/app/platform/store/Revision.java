@@ -9,6 +9,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One revision of a document. Immutable.
@@ -16,7 +17,8 @@ import java.util.Optional;
  * @param id a hash of the other fields, as 32 hexadecimal digits
  * @param number the revision's position in the history, starting at 1. It is always greater than the parents' numbers.
  *     Concurrent revisions can share a number
- * @param parents the ID of the revision on which this revision is based, unless it is the first
+ * @param parents the ID of the revision on which this revision is based, unless it is the first. Further IDs name
+ *     a merged revision or earlier ancestors
  * @param content a JSON object, or empty if the document was deleted
  * @param author the name of the token or program that made the change
  * @param time the time of the change, to the millisecond. It is later than the time of the parents
@@ -58,6 +60,13 @@ public record Revision(
         List<String> ids = parents.stream().map(Revision::id).toList();
         return new Revision("", key, number, ids, content, author, time.truncatedTo(ChronoUnit.MILLIS), comment)
                 .withId();
+    }
+
+    /** Returns a copy that also names earlier ancestors as its parents, up to a total of {@code max}. */
+    public Revision withAncestors(List<String> ancestors, int max) {
+        List<String> all =
+                Stream.concat(parents.stream(), ancestors.stream()).limit(max).toList();
+        return new Revision("", key, number, all, content, author, time, comment).withId();
     }
 
     /** Returns a copy whose id is computed from the other fields. */

@@ -35,11 +35,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class StateUpgrade {
     /** The first migration converts format 1 to format 2, and so on. A released migration keeps its result forever. */
-    static final List<Migration> MIGRATIONS = List.of(files -> {
-        RecordsToFormat2.convert(files);
-        DocumentsToFormat2.convert(files);
-        ApplicationFilesToFormat2.convert(files);
-    });
+    static final List<Migration> MIGRATIONS = List.of(
+            files -> {
+                RecordsToFormat2.convert(files);
+                DocumentsToFormat2.convert(files);
+                ApplicationFilesToFormat2.convert(files);
+            },
+            files -> {
+                LocalAddressesToFormat3.convert(files);
+            });
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =

@@ -20,7 +20,7 @@ import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
@@ -40,6 +40,7 @@ import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.LocalAddresses;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -52,7 +53,6 @@ import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -99,6 +99,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final Supplier<Set<InetSocketAddress>> ownAddresses;
     private final StaticBackends staticBackends;
     private final LocalApplications local;
+    private final LocalAddresses localAddresses;
     /** Held while a policy is built and submitted, so that an older policy cannot overwrite a newer policy. */
     private final Object policyLock = new Object();
 
@@ -148,6 +149,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             ControlLoop control,
             CertificateFileWatcher certificateFiles,
             LocalApplications local,
+            LocalAddresses localAddresses,
             Supplier<Set<InetSocketAddress>> ownAddresses) {
         this.watch = watch;
         this.loaded = watch.started();
@@ -157,8 +159,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         this.certificateFiles = certificateFiles;
         this.ownAddresses = ownAddresses;
         this.local = local;
+        this.localAddresses = localAddresses;
         this.staticBackends = new StaticBackends(
                 InetAddress::getAllByName,
+                (name, address) -> localAddresses.isOwn(name, staticBackendDocument(name), address),
                 applications -> applicationsApplied =
                         control.staticApplications(applications).thenApply(status -> true));
     }
@@ -168,8 +172,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         context.addProblems(this::problems);
         context.addProblems(watch::problems);
         context.addProblems(staticBackends::problems);
-        context.addProblems(() -> hasOtherBalancers() ? staticBackends.localHostWarnings() : List.of());
         watch.open();
+        context.addProblems(staticBackends::foreignAddresses);
         context.addCheck(watch::check);
         if (listen.open()) {
             context.addProblems(missingAddresses);
@@ -187,11 +191,12 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         change.ended().forEach(problem -> log.info("resolved: {}", problem.subject()));
     }
 
-    private boolean hasOtherBalancers() {
-        return control.status().registry().members().stream()
-                        .filter(member -> member.role() == Role.LOAD_BALANCER)
-                        .count()
-                > 1;
+    private ObjectNode staticBackendDocument(String name) {
+        return documents
+                .source()
+                .content(new DocumentKey(DocumentSchema.STATIC_BACKENDS, name))
+                .map(DocumentContent::read)
+                .orElseGet(Json::object);
     }
 
     @Override
@@ -498,14 +503,24 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return reader.result().config();
     }
 
-    /** Records in an override what it replaces; see {@link EverydayAccess#replacedHashes}. */
+    /** Records the {@link CopiedEntries} of an override, and the {@link LocalAddresses} of a static backend. */
     @Override
     public String completed(DocumentKey key, String content) {
+        if (key.kind().equals(DocumentSchema.STATIC_BACKENDS)) {
+            ObjectNode document = DocumentContent.read(content);
+            ObjectNode stored = staticBackendDocument(key.name());
+            localAddresses.mark(
+                    document,
+                    readAlone(key, content).staticBackends(),
+                    stored,
+                    readAlone(key, stored.toString()).staticBackends());
+            return document.toString();
+        }
         if (!key.kind().equals(DocumentSchema.APPLICATIONS)) {
             return content;
         }
         var definition = control.status().registry().definitions().get(key.name());
-        Map<String, String> hashes = EverydayAccess.replacedHashes(
+        Map<String, String> hashes = CopiedEntries.toSave(
                 definition == null
                         ? SettingsLayer.NONE
                         : definition.application().options().settings(),

@@ -42,6 +42,7 @@ import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
+import io.scrimplb.app.routing.LocalAddresses;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.api.AnnouncementResources;
@@ -197,6 +198,7 @@ public final class BalancerCore {
                 control,
                 new CertificateFileWatcher(certificates),
                 local,
+                new LocalAddresses(files),
                 () -> cluster.ownAddresses(admin.address()));
         config.onEdit((before, after) -> control.execute(
                 () -> losses.editing(before, after, control.status().registry().definitions())));

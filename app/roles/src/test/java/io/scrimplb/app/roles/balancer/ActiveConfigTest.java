@@ -12,9 +12,13 @@ import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
+import io.scrimplb.app.routing.LocalAddresses;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.local.LocalApplications;
@@ -91,6 +95,7 @@ final class ActiveConfigTest {
                 new LocalApplications(Optional.empty(), Optional.empty(), state -> (name, directory, held) -> {
                     throw new AssertionError("no directory is served");
                 }),
+                new LocalAddresses(new SavedStates(new StateDirectory(file.resolveSibling("state")), Worker::named)),
                 () -> Set.of());
         control.start(config.policy(), config.staticApplications(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
     }

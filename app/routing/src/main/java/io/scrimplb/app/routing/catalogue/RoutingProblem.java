@@ -235,10 +235,10 @@ public enum RoutingProblem implements ProblemCode {
             "The host name no longer resolves, so its last known addresses remain in use.",
             "Correct the name in the application's address, or fix the DNS server.")),
     SHARED_ADDRESS_LOCAL(
-            warning(
+            error(
                     "application",
-                    "{name} leads to a different server on each load balancer",
-                    "Each load balancer sends its requests to {address} on its own machine, where another application may run.",
+                    "{machine} cannot reach {name}",
+                    "{address} means the machine where it was saved, so this load balancer does not use it.",
                     "On the load balancer where it runs, make that its only target with 'scrimp add {target}'. Or give it an address that is the same for all machines.")),
     DIRECTORIES_UNSUPPORTED(error(
             Subject.APPLICATION,

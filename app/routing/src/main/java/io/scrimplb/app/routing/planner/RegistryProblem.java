@@ -159,13 +159,12 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is left out, because {other} defines {name} differently, although it has no running instance.",
             "If the container replaces that definition, {removal}. Otherwise, use another name.")),
     FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
-    ACCESS_OVERRIDDEN(warning(
-            Subject.APPLICATION,
-            "A setting of {name} is not applied",
-            "Its labels or its file set {key}, but another value from the console or 'scrimp add' is in force."
-                    + " Users and networks that you add to or remove from the labels or the file are not affected.",
-            "Make the same change in the console, or run 'scrimp add {name} --unset {key}' to return to the labels or"
-                    + " the file. To keep the value that is in force, delete {key} from them.")),
+    ACCESS_OVERRIDDEN(
+            warning(
+                    Subject.APPLICATION,
+                    "A setting of {name} is not applied",
+                    "Its labels or its file set {key}, but another value from the console or a command is in force.",
+                    "Make the same change in the labels or the file, or run 'scrimp add {name} --unset {key}' to return to them.")),
     RESOURCES_UNKNOWN(warning(
             Subject.APPLICATION,
             "{name} is not balanced by drf",

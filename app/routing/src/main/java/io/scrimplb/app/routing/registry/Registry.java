@@ -208,7 +208,8 @@ public final class Registry {
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
     }
 
-    private List<Definition> definitions() {
+    /** Returns the definitions of all sources, whether or not they are served. */
+    public List<Definition> definitions() {
         List<Definition> definitions = new ArrayList<>();
         staticBackends.forEach(backend -> definitions.add(
                 new Definition(backend.application(), staticSource(backend.application()), backend.addresses())));

@@ -44,7 +44,7 @@ final class LoginAddresses implements AutoCloseable {
                 ? new ConnectionSpec(
                         EndpointProtocol.HTTPS, new EndpointTlsSpec(List.of(), serverName, false), ProxyProtocol.NONE)
                 : ConnectionSpec.HTTP;
-        this.lookups = new StaticBackends(InetAddress::getAllByName, applications -> {
+        this.lookups = new StaticBackends(InetAddress::getAllByName, (document, local) -> true, applications -> {
             found = applications.get(0).addresses().stream()
                     .filter(address -> !address.isUnresolved())
                     .toList();

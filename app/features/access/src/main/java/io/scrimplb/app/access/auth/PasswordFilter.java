@@ -59,7 +59,7 @@ final class PasswordFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         BasicCredentials sent = credentials(request);
-        if (sent == null) {
+        if (sent == null || users.isEmpty()) {
             return unauthorized;
         }
         User user = users.get(sent.user());
@@ -140,7 +140,7 @@ final class PasswordFilter implements RequestFilter {
      */
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        if (credentials(request) == null) {
+        if (credentials(request) == null || users.isEmpty()) {
             return unauthorized;
         }
         request.explain(() -> "continues only if the password is correct (this preview assumes that it is)");

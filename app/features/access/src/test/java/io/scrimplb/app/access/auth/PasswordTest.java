@@ -282,7 +282,6 @@ final class PasswordTest {
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             {}                                              | needs users
             null                                            | auth
-            {'users': {}}                                   | auth: 'users' is empty
             {'users': {'anna': 'hunter2'}}                  | create one with 'scrimp hash-password'
             {'users': {'anna': '$apr1$hunter2'}}            | is not a complete $apr1$ hash
             {'users': {'anna': '$1$hunter2'}}               | is not a bcrypt hash
@@ -292,7 +291,7 @@ final class PasswordTest {
             {'users': {'anna': 'COSTLY'}}                   | has a bcrypt cost of 15
             {'users': {'anna': 'HASH'}, 'login': 'sso'}     | has both users and login
             {'users': {'anna': 'HASH'}, 'groups': 'admins'} | groups works only with a login
-            {'login': 'sso', 'emails': []}                  | emails is empty
+            {'login': 'sso', 'emails': null}                | emails
             {'login': 'http://10.0.0.1/'}                   | login
             {'url': 'http://10.0.0.1/'}                     | unknown key
             """)

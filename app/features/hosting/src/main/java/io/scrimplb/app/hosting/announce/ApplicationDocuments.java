@@ -11,6 +11,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Implements {@code scrimp add}, {@code edit} and {@code remove} for the applications in the shared configuration, such
@@ -64,6 +66,34 @@ public final class ApplicationDocuments {
         });
     }
 
+    /** Returns the keys of all documents, of any kind. */
+    Stream<DocumentKey> keys() {
+        return store.current().documents().keySet().stream();
+    }
+
+    /** Returns the present revision of any document. One that does not exist has no keys. */
+    Stored read(DocumentKey key) {
+        Optional<Revision> revision = store.current().revision(key);
+        return new Stored(
+                key,
+                DocumentContent.read(revision.flatMap(Revision::content).orElse("{}")),
+                revision.map(Revision::id).orElse(Edit.NO_DOCUMENT));
+    }
+
+    /** Saves the edited content of a document from {@link #read}, whether or not its application is served. */
+    void replace(Stored edited, Author author) throws RefusedException {
+        Optional<String> refusal = rules.refusal(edited.key(), edited.content().toString());
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
+        }
+        var unused =
+                save(edited.key(), Optional.of(completed(edited.key(), edited.content())), edited.revision(), author);
+    }
+
+    private ObjectNode completed(DocumentKey key, ObjectNode content) {
+        return DocumentContent.read(rules.completed(key, content.toString()));
+    }
+
     /** Checks that a document is valid, and that its routes are free. */
     void check(String name, ObjectNode content) throws RefusedException {
         var unused = changes.ask(
@@ -86,7 +116,7 @@ public final class ApplicationDocuments {
         Application edited = parse(before.key(), content).get(0);
         boolean wasOutdated = changes.checkRewriting(List.of(edited)).isPresent();
         List<NewGuards> newlyGuarded = changes.newGuards(edited);
-        String saved = save(before.key(), Optional.of(content), before.revision(), author);
+        String saved = save(before.key(), Optional.of(completed(before.key(), content)), before.revision(), author);
         try {
             return changes.ask(Inquiry.Question.SERVING, edited);
         } catch (RefusedException e) {
@@ -123,7 +153,8 @@ public final class ApplicationDocuments {
             throw new RefusedException("it is also defined in " + other.get().path()
                     + "; to use only that file, run: scrimp remove " + QuotedText.forShell(name));
         }
-        Change move = changes.plan(ApplicationFlag.parseChange(name), content);
+        Change move = changes.plan(
+                ApplicationFlag.parseChange(name), content.deepCopy().without(DocumentSchema.LOCAL_TO.name()));
         ApplicationChanges.checkTargets(move);
         return Optional.of(move);
     }

@@ -24,6 +24,7 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
@@ -167,6 +168,9 @@ public final class ApplicationCommands {
             patch.putNull("replace");
         } else {
             replaced.forEach(patch.putArray("replace")::add);
+            replaced.stream()
+                    .filter(patch::has)
+                    .forEach(key -> patch.withObjectProperty("replaced-hashes").put(key, CopiedEntries.RENEW));
         }
         boolean hasOwnKey = EverydayAccess.KEYS.stream()
                 .anyMatch(key -> patch.has(key)
@@ -184,7 +188,7 @@ public final class ApplicationCommands {
                 .filter(key -> access.defined().has(key) && patch.has(key))
                 .map(key -> key + " in the labels or the file of " + name
                         + (replaced.contains(key)
-                                ? " no longer applies; --unset " + QuotedText.forShell(key) + " returns to it"
+                                ? " is changed by this; --unset " + QuotedText.forShell(key) + " returns to it"
                                 : patch.hasNonNull(key) ? " applies as well" : " applies again"))
                 .toList());
         return true;

@@ -96,7 +96,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
     private static String text(Optional<Revision> seen, Revision revision) {
         Optional<String> before = seen.flatMap(Revision::content);
         // A load balancer that was away has missed revisions, and so cannot tell what the last one has changed.
-        boolean follows = seen.map(last -> revision.parents().contains(last.id()))
+        boolean follows = seen.map(last -> revision.parents().indexOf(last.id()) == 0)
                 .orElse(revision.parents().isEmpty());
         boolean isDefinition = revision.key().kind().equals(DocumentSchema.STATIC_BACKENDS);
         JsonNode after = keysOf(revision.content());

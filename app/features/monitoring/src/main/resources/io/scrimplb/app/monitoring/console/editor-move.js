@@ -79,9 +79,12 @@ async function sharingSteps({ values, document, file }) {
   const emptied = Object.fromEntries(settings.map(([key]) => [key, null]));
   // Two lists of users are an error, so the document replaces the definition's list while both exist.
   const replace = ACCESS_KEYS.filter(key => key in emptied);
+  // Its entries must not count as copies, which would disappear with the definition's.
+  const hashes = Object.fromEntries(replace.map(key => [key, 'none']));
   const comment = 'settings prepared for a move';
+  const body = { ...Object.fromEntries(settings), replace, 'replaced-hashes': hashes };
   return [
-    { document: override, body: { ...Object.fromEntries(settings), replace }, revision, comment },
+    { document: override, body, revision, comment },
     isDocument(values)
       ? { document: `static-backends/${name}`, body: emptied, revision: document?.revision, comment }
       : {

@@ -171,8 +171,8 @@ export function settingFields({ password, login, allow, 'protected-paths': paths
     .map(([name, hash]) => ({ name, hash, password: '' }));
   const service = typeof login === 'string' ? { name: login } : login;
   return {
-    login: users.length ? 'password' : login ? 'service' : 'none',
-    users: users.length ? users : BLANK.users,
+    login: password ? 'password' : login ? 'service' : 'none',
+    users: password ? users : BLANK.users,
     service: service?.name ?? '',
     emails: joined(listOf(service?.emails)),
     groups: joined(listOf(service?.groups), phrases),
@@ -274,9 +274,24 @@ export function flagOf(values) {
   return [`${name}=${values.target.trim()}${suffix}${listenPort && `@${listenPort}`}`, ...routes].join(',');
 }
 
-/** @param {Values} values */
-function loginOf({ service, emails, groups }) {
-  const limits = { emails: orNothing(words(emails)), groups: orNothing(phrases(groups)) };
+/**
+ * An empty field means that there is no list, unless the list was empty already and so admits nobody.
+ *
+ * @param {string[]} entries
+ * @param {string | string[] | undefined} before
+ */
+const accessList = (entries, before) => (before?.length === 0 ? entries : orNothing(entries));
+
+/**
+ * @param {Values} values
+ * @param {Api.Keys['login']} before
+ */
+function loginOf({ service, emails, groups }, before) {
+  const former = typeof before === 'object' ? before : undefined;
+  const limits = {
+    emails: accessList(words(emails), former?.emails),
+    groups: accessList(phrases(groups), former?.groups),
+  };
   return limits.emails || limits.groups ? { name: service, ...limits } : service;
 }
 
@@ -293,9 +308,10 @@ export function settingsOf(values, before, hashOf) {
   const users = values.login === 'password' ? values.users : [];
   // The form shows one kind of login, so a second one that was written as YAML stays.
   const hiddenLogin = users.length && before.password ? before.login : undefined;
+  const lines = users.map(user => `${user.name}:${user.password ? hashOf?.(user.password) : user.hash}`);
   const httpSettings = {
-    password: orNothing(users.map(user => `${user.name}:${user.password ? hashOf?.(user.password) : user.hash}`)),
-    login: values.login === 'service' ? loginOf(values) : hiddenLogin,
+    password: values.login === 'password' ? lines : undefined,
+    login: values.login === 'service' ? loginOf(values, before.login) : hiddenLogin,
     header: orNothing(values.headers.filter(row => row.name).map(row => `${row.name}: ${row.value}`)),
   };
   const health = {
@@ -304,7 +320,7 @@ export function settingsOf(values, before, hashOf) {
     interval: values.checkInterval || undefined,
   };
   return {
-    allow: orNothing(words(values.allow)),
+    allow: accessList(words(values.allow), before.allow),
     'protected-paths': protectsHttp(values) ? orNothing(pathsIn(values.protectedPaths)) : undefined,
     ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined }),
     health: values.check && hasChecks(values) ? health : undefined,
@@ -344,6 +360,8 @@ export function accessOverride(wanted, before, access) {
   const keepsPaths = haveSamePaths(wanted, defined);
   const addsPaths = showsDefinition && !keepsPaths && coversPaths(wanted, defined);
   const replaced = new Set(access.replaced);
+  // A changed list starts from the values in force, so the record of what it has copied is made anew.
+  const hashes = before['replaced-hashes'] && { ...before['replaced-hashes'] };
   /** @type {Record<string, unknown>} */
   const keys = {};
   for (const key of ACCESS_KEYS) {
@@ -358,6 +376,7 @@ export function accessOverride(wanted, before, access) {
     } else {
       keys[key] = wanted[key];
       if (defined[key] && showsDefinition) replaced.add(key);
+      if (hashes?.[key]) hashes[key] = 'renew';
     }
   }
   const hasOwnKey = ACCESS_KEYS.some(key => keys[key]);
@@ -369,6 +388,7 @@ export function accessOverride(wanted, before, access) {
     ...keys,
     'protected-paths': hasOwnKey ? wanted['protected-paths'] : undefined,
     replace: orNothing([...replaced]),
+    'replaced-hashes': hashes,
   };
 }
 

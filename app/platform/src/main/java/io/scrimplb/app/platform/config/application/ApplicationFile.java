@@ -25,11 +25,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -201,6 +202,21 @@ public final class ApplicationFile {
         return withText(isNew ? DocumentEditor.yaml((ObjectNode) editor.get(JsonPointer.empty())) : editor.text());
     }
 
+    /**
+     * Returns a copy of this file in which the keys of each entry have been edited.
+     *
+     * @param edit changes the keys in place, and returns whether it has
+     */
+    public ApplicationFile withEach(Predicate<ObjectNode> edit) throws UneditableException {
+        DocumentEditor editor = editor();
+        for (JsonPointer entry : entries(editor)) {
+            if (editor.get(entry).deepCopy() instanceof ObjectNode keys && edit.test(keys)) {
+                editor.update(entry, keys);
+            }
+        }
+        return withText(editor.text());
+    }
+
     /** Returns a copy of one application's keys with the changes that {@link #with} would make to a file. */
     public static ObjectNode changedKeys(ObjectNode keys, ApplicationFlag flag, ObjectNode settings) {
         ObjectNode changed = keys.deepCopy();
@@ -303,16 +319,21 @@ public final class ApplicationFile {
         return new DocumentEditor(text(), DocumentParser.isYaml(path().toString()));
     }
 
+    private static List<JsonPointer> entries(DocumentEditor editor) {
+        JsonNode root = editor.get(JsonPointer.empty());
+        return root.isArray()
+                ? IntStream.range(0, root.size())
+                        .mapToObj(JsonPointer.empty()::appendIndex)
+                        .toList()
+                : List.of(JsonPointer.empty());
+    }
+
     private List<JsonPointer> entries(DocumentEditor editor, String name) {
         JsonNode root = editor.get(JsonPointer.empty());
-        List<JsonPointer> entries = new ArrayList<>();
-        for (int i = 0; i < (root.isArray() ? root.size() : 1); i++) {
-            JsonPointer entry = root.isArray() ? JsonPointer.empty().appendIndex(i) : JsonPointer.empty();
-            if (ApplicationVersion.nameIn(nameOf(root.at(entry))).equals(name)) {
-                entries.add(entry);
-            }
-        }
-        return entries;
+        return entries(editor).stream()
+                .filter(entry ->
+                        ApplicationVersion.nameIn(nameOf(root.at(entry))).equals(name))
+                .toList();
     }
 
     private String nameOf(JsonNode entry) {

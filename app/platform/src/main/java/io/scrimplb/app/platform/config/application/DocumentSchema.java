@@ -89,9 +89,18 @@ public final class DocumentSchema {
             ObjectType.optional(MESSAGE, UNTIL, ALLOW),
             "Puts the application into maintenance mode. Clients get 503 with the message.");
 
+    /** The value of {@link #LOCAL_TO} for an address at which each load balancer has its own instance. */
+    public static final String EACH_MACHINE = "each";
+
+    public static final Key<Map<String, String>> LOCAL_TO = Key.of(
+            "local-to",
+            new MapType<>("addresses and marks", ScalarTypes.TEXT, ScalarTypes.TEXT),
+            "Written by the load balancer, so that a loopback or container address means the machine where it was saved."
+                    + " Set an address to 'each' if every load balancer has an instance there.");
+
     private static final ObjectType APPLICATION = application();
     public static final ObjectType STATIC_BACKEND = ApplicationSchema.withCommon(
-            ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, LocalTargetSchema.ADDRESS);
+            ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, LocalTargetSchema.ADDRESS, LOCAL_TO);
 
     /** The schema for each kind of document. */
     public static final Map<String, ObjectType> KINDS = kinds();

@@ -156,7 +156,9 @@ public final class ApplicationDefaults {
 
     /** Returns whether an override tries to take protection from a path of an application, and so replaces nothing. */
     public boolean hasVoidReplacement(Application application) {
-        return !override(application).equals(override(application.name()));
+        return !override(application)
+                .replaced()
+                .equals(override(application.name()).replaced());
     }
 
     /** Describes a path that an application's override protects, but that the application does not serve. */

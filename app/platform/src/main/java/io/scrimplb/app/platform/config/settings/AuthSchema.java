@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Defines the configuration keys of the {@code auth} filter. */
 public final class AuthSchema {
@@ -122,7 +123,7 @@ public final class AuthSchema {
                     new ListType<>("addresses and domains", EMAIL),
                     "For an OpenID Connect login: verified e-mail addresses that may use the application."
                             + " @example.com matches every address in that domain, and * matches every account at"
-                            + " the provider.")
+                            + " the provider. [] admits nobody.")
             .protective();
 
     static final Key<List<String>> GROUPS = Key.of(
@@ -156,9 +157,6 @@ public final class AuthSchema {
         if (!auth.has(USERS) && !auth.has(LOGIN) && !auth.has(CLIENT_CA)) {
             return Optional.of("needs users, login or client-ca");
         }
-        if (auth.has(USERS) && auth.is(USERS, Map::isEmpty)) {
-            return Optional.of("'users' is empty; add a name with the hash from 'scrimp hash-password'");
-        }
         for (Key<?> option : List.of(REALM, FORWARD_PASSWORD)) {
             if (auth.has(option) && !auth.has(USERS)) {
                 return Optional.of(option.name() + " works only with users; remove it");
@@ -170,9 +168,6 @@ public final class AuthSchema {
         for (Key<List<String>> rule : List.of(EMAILS, GROUPS)) {
             if (auth.has(rule) && !auth.has(LOGIN)) {
                 return Optional.of(rule.name() + " works only with a login; remove it");
-            }
-            if (auth.has(rule) && auth.is(rule, List::isEmpty)) {
-                return Optional.of(rule.name() + " is empty; give it a value, or remove it");
             }
         }
         return auth.is(GROUPS, groups -> groups.size() > MAX_GROUPS)
@@ -204,17 +199,16 @@ public final class AuthSchema {
         Map<String, ConfigNode.Entry> withCondition =
                 new LinkedHashMap<>(upper.written().entries());
         withCondition.put(AUTH.name(), new ConfigNode.Entry(origin, new Mapping(origin, keys)));
-        Mapping entry = new Mapping(origin, withCondition);
-        Mapping settings =
-                Mapping.of(origin, Map.of(SettingsLayer.FILTERS, new ConfigNode.Sequence(origin, List.of(entry))));
-        return SettingsSchema.toLayer(settings).entries().get(0).get(0);
+        return SettingsSchema.toFilter(new Mapping(origin, withCondition));
     }
 
     private static AuthSpec toSpec(Values auth) {
+        boolean listsNobody =
+                Stream.of(EMAILS, GROUPS).anyMatch(rule -> auth.has(rule) && auth.is(rule, List::isEmpty));
         return new AuthSpec(
                 auth.need(USERS),
                 auth.find(LOGIN).orElse(""),
-                auth.need(EMAILS),
+                listsNobody ? List.of(AuthSpec.NO_ADDRESS) : auth.need(EMAILS),
                 auth.need(GROUPS),
                 new AuthSpec.Basic(
                         auth.find(REALM).orElse(AuthSpec.Basic.DEFAULT.realm()),

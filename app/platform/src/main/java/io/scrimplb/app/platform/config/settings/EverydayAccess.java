@@ -8,12 +8,10 @@ import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.Json;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * An application's {@code password}, {@code login} and {@code allow}, as the console and {@code scrimp add} edit them.
@@ -79,46 +77,16 @@ public record EverydayAccess(
     }
 
     /**
-     * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or it
-     * is known to have changed since it was replaced, and lacks a value that is in force.
+     * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or
+     * its changes cannot be applied.
      */
     static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
         EverydayAccess access = of(definition, override);
-        List<String> ignored = new ArrayList<>();
-        for (String key : override.replaced()) {
-            String hash = hashOf(definition, key);
-            boolean changed =
-                    !hash.isEmpty() && !hash.equals(override.replacedHashes().getOrDefault(key, hash));
-            if (hasMore(access.defined, access.inForce, key)
-                    || (changed && hasMore(access.inForce, access.defined, key))) {
-                ignored.add(key);
-            }
-        }
-        return ignored;
-    }
-
-    /**
-     * Returns the {@link SettingsDocument#replacedHashes} to save with an edited override. A hash is renewed only if the
-     * edit takes something out of that key, because any other edit leaves a removed user's access as it is.
-     */
-    public static Map<String, String> replacedHashes(
-            SettingsLayer definition, SettingsDocument before, SettingsDocument edited) {
-        Map<String, String> hashes = new TreeMap<>(before.replacedHashes());
-        hashes.putAll(edited.replacedHashes());
-        hashes.keySet().retainAll(edited.replaced());
-        for (String key : edited.replaced()) {
-            String hash = hashOf(definition, key);
-            boolean isNew = !before.replaced().contains(key) && !hashes.containsKey(key);
-            boolean renews = isNew || hasMore(keys(before.layer()), keys(edited.layer()), key);
-            if (renews && !hash.isEmpty()) {
-                hashes.put(key, hash);
-            }
-        }
-        return hashes;
-    }
-
-    private static String hashOf(SettingsLayer layer, String key) {
-        return layer.withFilters(filter -> keyOf(filter).equals(key)).accessHash();
+        return override.replaced().stream()
+                .filter(key -> hasMore(access.defined, access.inForce, key)
+                        || (CopiedEntries.isUnknown(override, key, definition)
+                                && hasMore(access.inForce, access.defined, key)))
+                .toList();
     }
 
     /** Returns whether {@code first} has a value for the key that {@code second} lacks. */
@@ -126,8 +94,11 @@ public record EverydayAccess(
         return first.has(key) && !values(second.path(key)).containsAll(values(first.path(key)));
     }
 
+    /** Returns the name of a login, and the entries of each list. */
     private static List<JsonNode> values(JsonNode value) {
-        return value.isArray() ? value.valueStream().toList() : List.of(value);
+        return (value.isObject() ? value.valueStream() : Stream.of(value))
+                .flatMap(AccessList::elements)
+                .toList();
     }
 
     private static String user(JsonNode line) {

@@ -69,7 +69,7 @@ public final class EverydaySchema {
                     "password",
                     new ListType<>("USER:HASH", USER_AND_HASH),
                     "Requires the password of one of these users. Each entry is a line of htpasswd, or a name, a colon"
-                            + " and the output of 'scrimp hash-password'.")
+                            + " and the output of 'scrimp hash-password'. [] admits nobody.")
             .masked();
     private static final Key<List<Map.Entry<String, String>>> HEADER_LINES = Key.of(
                     "header",
@@ -168,9 +168,6 @@ public final class EverydaySchema {
                     lines -> lines.stream().map(Map.Entry::getKey).distinct().count() < lines.size())) {
                 problems.add(owner, key, "has the same name twice; keep one entry");
             }
-        }
-        if (owner.has(USERS) && owner.is(USERS, List::isEmpty)) {
-            problems.add(owner, USERS, "is empty; remove the key or give it a value");
         }
         if (owner.has(USERS) && owner.has(LOGIN.key())) {
             problems.add(owner, LOGIN.key(), "cannot be set together with password; remove one of the two");

@@ -277,7 +277,7 @@ public final class FilterSchema {
     public static final Key<Map<String, String>> REPLACED_HASHES = Key.of(
             "replaced-hashes",
             new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
-            "Written by the load balancer, so that it notices when the definition changes a replaced key.");
+            "Written by the load balancer, so that entries that were copied from the definition follow its changes.");
 
     private FilterSchema() {}
 

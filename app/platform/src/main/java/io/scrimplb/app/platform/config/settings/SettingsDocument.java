@@ -14,7 +14,7 @@ import java.util.Set;
  * @param layer the settings, which conform to {@link SettingsSchema#DEFAULTS}
  * @param removedFilters the names of the inherited filters to remove
  * @param replaced the inherited {@link EverydayAccess#KEYS} that give way to those of this document, if it has any
- * @param replacedHashes for each replaced key, the hash of the inherited filters at the time of replacement, if known
+ * @param replacedHashes for each replaced key, its {@link CopiedEntries}, if they are known
  * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
  *     so the affected applications must not be served
  */
@@ -90,7 +90,7 @@ public record SettingsDocument(
     }
 
     /**
-     * Returns this document as it applies to a definition. It replaces nothing if no password, login or allow list would
+     * Returns this document as it applies to a definition, which its {@link CopiedEntries} follow. It replaces nothing if no password, login or allow list would
      * remain, because it would then also cancel a password that the definition gets later. Nor does it if a path would
      * lose protection: the document's {@link ProtectedPaths} limit only its own keys.
      */
@@ -104,7 +104,10 @@ public record SettingsDocument(
                 && EverydayAccess.filtersWithKey(definition).stream()
                         .filter(this::isReplaced)
                         .allMatch(old -> hasSuccessor(old, remaining));
-        return leavesProtection ? this : new SettingsDocument(layer, removedFilters, List.of(), Map.of(), complete);
+        return leavesProtection
+                ? new SettingsDocument(
+                        CopiedEntries.follow(this, definition), removedFilters, replaced, replacedHashes, complete)
+                : new SettingsDocument(layer, removedFilters, List.of(), Map.of(), complete);
     }
 
     /** Returns whether the paths of a replaced filter stay protected, by its own kind of filter if one remains. */

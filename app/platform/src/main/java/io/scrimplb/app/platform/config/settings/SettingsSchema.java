@@ -387,4 +387,13 @@ public final class SettingsSchema {
     private static boolean isOn(SettingsLayer all, Key<Boolean> key) {
         return find(all, key).orElse(false);
     }
+
+    /** Parses a valid entry of {@code filters} that has one filter. */
+    static SettingsLayer.Filter toFilter(Mapping entry) {
+        var list = new ConfigNode.Sequence(entry.origin(), List.of(entry));
+        return toLayer(Mapping.of(entry.origin(), Map.of(SettingsLayer.FILTERS, list)))
+                .entries()
+                .get(0)
+                .get(0);
+    }
 }

@@ -16,6 +16,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -136,6 +137,20 @@ public final class ConsoleSessions {
                 .filter(line -> line.kind() == Kind.SESSION)
                 .map(line -> store.write(Change.of(line.ended())).thenApply(Optional::of))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
+    }
+
+    /** Ends all sessions and login links of one user. */
+    public CompletableFuture<?> endAll(String user) {
+        return store.update(() -> {
+            List<IssuedCredential> ended = table.all().stream()
+                    .filter(line -> line.isOfConsole() && line.name().equalsIgnoreCase(user))
+                    .filter(access.directory()::isLive)
+                    .map(IssuedCredential::ended)
+                    .toList();
+            return ended.isEmpty()
+                    ? CompletableFuture.completedFuture(false)
+                    : store.write(new Change(ended, Set.of())).thenApply(stored -> true);
+        });
     }
 
     private CompletableFuture<Replication> write(String id, Kind kind, User user, String parent, Instant end) {

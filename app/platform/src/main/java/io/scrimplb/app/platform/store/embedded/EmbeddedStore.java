@@ -20,7 +20,10 @@ import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +36,7 @@ import java.util.stream.Collectors;
 
 /**
  * Keeps the shared configuration in a {@link ReplicatedTable}, without an external database. An edit is checked by the
- * load balancer that receives it, and the latest edit of a document wins. Thread-safe.
+ * load balancer that receives it, and {@link ConcurrentEdits} are merged. Thread-safe.
  */
 public final class EmbeddedStore implements ConfigStore {
     /** How long an edit waits for this load balancer to fetch the documents, so that it is not based on stale ones. */
@@ -50,6 +53,12 @@ public final class EmbeddedStore implements ConfigStore {
     /** Maximum number of problems that are listed when an edit is rejected. */
     private static final int MAX_PROBLEMS = 20;
 
+    /**
+     * While a load balancer is away, a revision names up to this many ancestors. That load balancer can then find where
+     * its own edits branched off, even if the history has no room for all the revisions in between.
+     */
+    private static final int MAX_ANCESTORS = 100;
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
     private final EmbeddedFiles files;
@@ -61,6 +70,9 @@ public final class EmbeddedStore implements ConfigStore {
 
     /** The edits that have not been applied yet, and that fail if the store closes. */
     private final Set<CompletableFuture<SaveResult>> waiting = ConcurrentHashMap.newKeySet();
+
+    /** The histories behind {@link #current}. Only the worker uses them once the store is open. */
+    private final Map<DocumentKey, DocumentHistory> published = new HashMap<>();
 
     private boolean loaded;
     private volatile Configuration current = Configuration.EMPTY;
@@ -88,12 +100,38 @@ public final class EmbeddedStore implements ConfigStore {
     public void open(FeatureContext context) {
         files.load();
         publish();
-        files.storage().onChange(changed -> publish());
+        files.storage().onChange(this::changed);
         context.addProblems(files::problems);
         table.open(context, NOT_READY);
     }
 
+    /** Merges concurrent edits before they are published, so that an edit that missed a removal is never in force. */
+    private void changed(List<DocumentHistory> histories) {
+        List<DocumentHistory> merged = histories.stream()
+                .map(history -> history.current().key())
+                .distinct()
+                .filter(published::containsKey)
+                .flatMap(key -> files.history(key).flatMap(after -> withMerge(key, after)).stream())
+                .toList();
+        if (!merged.isEmpty()) {
+            // Storing them calls this method again.
+            published.clear();
+            var unused = table.put(merged, STORE_WAIT);
+        }
+        publish();
+    }
+
+    private Optional<DocumentHistory> withMerge(DocumentKey key, DocumentHistory after) {
+        return new ConcurrentEdits(Objects.requireNonNull(published.get(key)), after, rules)
+                .merge()
+                .map(revision -> DocumentHistory.of(revision).merge(after));
+    }
+
     private void publish() {
+        published.clear();
+        files.storage()
+                .values()
+                .forEach(history -> published.put(history.current().key(), history));
         synchronized (listeners) {
             loaded = true;
             current = files.current();
@@ -166,6 +204,9 @@ public final class EmbeddedStore implements ConfigStore {
         Instant time = Instant.ofEpochMilli(roster.stampAfter(current.stampMillis(edit.key())));
         Revision revision =
                 Revision.of(edit.key(), parent.stream().toList(), content, edit.author(), time, edit.comment());
+        if (parent.isPresent() && !roster.away().isEmpty()) {
+            revision = revision.withAncestors(parent.get().parents(), MAX_ANCESTORS);
+        }
         DocumentHistory added = DocumentHistory.of(revision);
         if (content.isPresent()) {
             files.checkRoom(List.of(added));

@@ -94,12 +94,12 @@ final class StoreHistoryTest {
     }
 
     @Test
-    void theLaterOfTwoConcurrentEditsWinsAndTheOtherStaysInTheHistory() {
+    void theLaterOfTwoConcurrentEditsOfOneKeyWinsAndTheOtherStaysInTheHistory() {
         put(a, "{}");
         partition(b);
         put(a, "{\"a\":1}");
         Revision earlier = put(a, "{\"a\":2}");
-        Revision later = put(b, "{\"b\":1}");
+        Revision later = put(b, "{\"a\":3}");
         partition();
 
         assertThat(agreedDocument().current()).isEqualTo(later);

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -108,6 +109,7 @@ public final class Logouts implements AutoCloseable {
     private final MapStorage<Bucket> storage;
     private final ReplicatedTable<Bucket> table;
     private final Worker worker;
+    private volatile Optional<RemovedUsers> removedUsers = Optional.empty();
 
     private Logouts(Peers peers, Roster roster, SavedStates files, Worker worker) {
         var definition = TableDefinition.of("logouts", Bucket.class, Bucket::key);
@@ -134,11 +136,19 @@ public final class Logouts implements AutoCloseable {
     /** Adds a listener for every change of the table, whichever load balancer has made it. */
     public void onChange(Runnable listener) {
         storage.onChange(changed -> listener.run());
+        removedUsers.ifPresent(removed -> removed.onChange(listener));
+    }
+
+    /** Makes the sessions of removed users count as ended too, and returns this object. Call it before any other method. */
+    public Logouts including(RemovedUsers removed) {
+        removedUsers = Optional.of(removed);
+        return this;
     }
 
     public boolean contains(Sessions.Known known) {
         Bucket bucket = storage.get(keyOf(known)).orElse(null);
-        return bucket != null && bucket.rejects(ended(known));
+        return (bucket != null && bucket.rejects(ended(known)))
+                || (removedUsers.isPresent() && removedUsers.get().haveEnded(known.session()));
     }
 
     private static String keyOf(Sessions.Known known) {

@@ -1,0 +1,201 @@
+package io.scrimplb.app.hosting.announce;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
+import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
+import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.schema.ConfigJson;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.config.settings.AccessList;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.CopiedEntries;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/**
+ * Takes one user out of the application files of this machine and out of the shared configuration. Where labels or
+ * another machine's file admit the user, an override shuts them out if it can. Used once; blocks.
+ */
+public final class UserRemoval {
+    /**
+     * What a load balancer has beyond its own files.
+     *
+     * @param definitions supplies the definitions of all sources, those in force first
+     */
+    public record Cluster(
+            ApplicationDocuments documents,
+            Supplier<List<Definition>> definitions,
+            Supplier<ApplicationDefaults> defaults) {}
+
+    /**
+     * @param changed the files and documents that were changed
+     * @param stillNamed the places that name the user and cannot be edited from here
+     * @param stillAdmitted the applications whose lists let the user in, by name or by domain
+     * @param failures one line for each place that could not be changed
+     */
+    public record Result(
+            List<String> changed, List<String> stillNamed, List<String> stillAdmitted, List<String> failures) {}
+
+    private final String user;
+    private final Author author;
+    private final ApplicationChanges changes;
+    private final SortedSet<String> changed = new TreeSet<>();
+    private final SortedSet<String> stillNamed = new TreeSet<>();
+    private final SortedSet<String> stillAdmitted = new TreeSet<>();
+    private final List<String> failures = new ArrayList<>();
+
+    /** @param user the name that goes with a password, or an e-mail address */
+    public UserRemoval(String user, Author author, ApplicationChanges changes) {
+        this.user = user;
+        this.author = author;
+        this.changes = changes;
+    }
+
+    /** @param cluster empty on a backend */
+    public Result run(Optional<Cluster> cluster) {
+        changes.defined().forEach((name, defined) -> {
+            if (defined.editable()) {
+                changes.savedFile(name).ifPresent(file -> editFile(name, file));
+            }
+        });
+        changes.awaitRoutes();
+        cluster.ifPresentOrElse(this::runInCluster, this::reportOwnDefinitions);
+        return new Result(List.copyOf(changed), List.copyOf(stillNamed), List.copyOf(stillAdmitted), failures);
+    }
+
+    private void editFile(String name, ApplicationFile file) {
+        try {
+            ApplicationFile edited = file.errors().isEmpty() ? file.withEach(this::removeFrom) : file;
+            if (!edited.text().equals(file.text())) {
+                // Unlike an ordinary edit, this one stays even if the application is not being served.
+                var unused = changes.checkRewriting(edited.applications());
+                changes.save(edited, name);
+                changed.add(file.path().toString());
+            }
+        } catch (UneditableException | RefusedException e) {
+            failures.add(file.path() + ": " + e.getMessage());
+        }
+    }
+
+    private void reportOwnDefinitions() {
+        changes.defined().forEach((name, defined) -> {
+            if (defined.endpoints().stream().anyMatch(this::namesUser)) {
+                stillNamed.add(name + " in " + defined.origin());
+                stillAdmitted.add(name);
+            }
+        });
+    }
+
+    private void runInCluster(Cluster cluster) {
+        ApplicationDocuments documents = cluster.documents();
+        documents.keys().filter(key -> !isOverride(key)).forEach(key -> editDocument(documents, documents.read(key)));
+
+        List<Definition> definitions = cluster.definitions().get();
+        for (Definition definition : definitions) {
+            Application application = definition.application();
+            Stored override = documents.read(new DocumentKey(DocumentSchema.APPLICATIONS, application.name()));
+            takeOverLists(override.content(), cluster.defaults().get().everydayAccess(application));
+            editDocument(documents, override);
+        }
+        // An override may be waiting for its application.
+        documents.keys().filter(UserRemoval::isOverride).forEach(key -> editDocument(documents, documents.read(key)));
+        report(definitions, cluster.defaults().get());
+    }
+
+    private static boolean isOverride(DocumentKey key) {
+        return key.kind().equals(DocumentSchema.APPLICATIONS);
+    }
+
+    /** Lets an override replace each list in force that names the user, unless that would change what it protects. */
+    private void takeOverLists(ObjectNode override, EverydayAccess access) {
+        SortedSet<String> replaced = new TreeSet<>(access.replaced());
+        for (String key : EverydayAccess.KEYS) {
+            boolean mayTakeOver = access.defined().has(key)
+                    && !access.overriding().has(key)
+                    && EverydayAccess.haveSamePaths(access.defined(), access.inForce());
+            if ((replaced.contains(key) || mayTakeOver)
+                    && removeFrom(access.inForce().deepCopy().retain(key))) {
+                override.setAll(access.inForce().deepCopy().retain(key, ProtectedPaths.NAME));
+                override.withObjectProperty(FilterSchema.REPLACED_HASHES.name()).put(key, CopiedEntries.RENEW);
+                replaced.add(key);
+                replaced.forEach(override.putArray(FilterSchema.REPLACE.name())::add);
+            }
+        }
+    }
+
+    private void editDocument(ApplicationDocuments documents, Stored document) {
+        try {
+            if (removeFrom(document.content())) {
+                documents.replace(document, author);
+                changed.add(document.key().toString());
+            }
+        } catch (RefusedException e) {
+            failures.add(document.key() + ": " + e.getMessage());
+        }
+    }
+
+    private void report(List<Definition> definitions, ApplicationDefaults defaults) {
+        for (ApplicationDefaults.FilterSource source : defaults.localSources()) {
+            if (namesUser(source.settings())) {
+                stillNamed.add("all applications in " + source.origin().id());
+            }
+        }
+        for (Definition definition : definitions) {
+            Application application = definition.application();
+            if (namesUser(application)) {
+                stillNamed.add(application.name() + " on " + definition.place());
+            }
+            if (defaults.of(application).stream()
+                    .flatMap(settings -> settings.filters().stream())
+                    .anyMatch(this::admitsUser)) {
+                stillAdmitted.add(application.name());
+            }
+        }
+    }
+
+    private boolean admitsUser(FilterSpec filter) {
+        String address = user.toLowerCase(Locale.ROOT);
+        return filter.unconditional() instanceof AuthSpec auth
+                && (auth.users().containsKey(user)
+                        || (user.contains("@")
+                                && auth.emails().stream()
+                                        .anyMatch(entry -> AuthSpec.coversEmail(entry, address, false))));
+    }
+
+    private boolean namesUser(Application application) {
+        return namesUser(application.options().settings());
+    }
+
+    private boolean namesUser(SettingsLayer settings) {
+        return removeFrom((ObjectNode) ConfigJson.toJson(settings.written()));
+    }
+
+    /** Returns whether the keys named the user. */
+    private boolean removeFrom(ObjectNode keys) {
+        boolean removed = false;
+        for (AccessList list : AccessList.in(keys)) {
+            removed |= switch (list.kind()) {
+                case USERS -> list.removeIf(user::equals);
+                case EMAILS -> list.removeIf(user::equalsIgnoreCase);
+                case GROUPS, NETWORKS -> false;
+            };
+        }
+        return removed;
+    }
+}

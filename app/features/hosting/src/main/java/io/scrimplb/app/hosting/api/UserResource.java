@@ -1,0 +1,45 @@
+package io.scrimplb.app.hosting.api;
+
+import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
+import io.scrimplb.app.hosting.announce.UserRemoval;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Change;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import java.util.Optional;
+
+/** Takes a user out of all applications that this process can edit. Thread-safe. */
+public final class UserResource implements Resource.Handler {
+    public static final String PATH = "/api/v1/users";
+
+    private final ApplicationChanges changes;
+    private final Optional<UserRemoval.Cluster> cluster;
+
+    UserResource(ApplicationChanges changes, Optional<UserRemoval.Cluster> cluster) {
+        this.changes = changes;
+        this.cluster = cluster;
+    }
+
+    Resource resource() {
+        return new Resource("DELETE", PATH + "/{name}", Access.OPERATE, this);
+    }
+
+    @Override
+    public Reply answer(AdminRequest request) {
+        if (!request.caller().ownsProcess()) {
+            return LocalApplicationResources.FORBIDDEN;
+        }
+        if (request.isDryRun()) {
+            return Reply.text(400, "nothing was changed; a removal does not support dry-run");
+        }
+        String user = request.variable("name");
+        var author = new Author(request.caller().author(), "removed a user");
+        UserRemoval.Result result = new UserRemoval(user, author, changes).run(cluster);
+        return Reply.jsonLine(200, result)
+                .withChangeIf(
+                        !result.changed().isEmpty(),
+                        Change.of(Change.Kind.CONFIGURATION, user, "removed from the applications"));
+    }
+}

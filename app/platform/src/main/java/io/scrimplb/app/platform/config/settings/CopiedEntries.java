@@ -1,0 +1,233 @@
+package io.scrimplb.app.platform.config.settings;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.application.SettingsLayer.Filter;
+import io.scrimplb.app.model.schema.ConfigJson;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.io.Sha256;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The users, addresses, groups and networks that a definition had when an override replaced one of its keys. They tell
+ * the operator's own changes from what the override merely copied, so that the copies can follow the definition:
+ *
+ * <ul>
+ * <li>An entry that the definition has since removed or changed is removed or changed.
+ * <li>An entry that it has since gained is added, unless the override kept nothing of that list.
+ * </ul>
+ *
+ * @param marks for each entry, a hash of its name and one of its value, joined by a dot
+ */
+public record CopiedEntries(Set<String> marks) {
+    /** In place of a key's marks, says that its lists were edited starting from the values in force. */
+    public static final String RENEW = "renew";
+
+    /** In place of a key's marks, says that nothing was copied. */
+    private static final String NONE = "none";
+
+    private static final int HASH_DIGITS = 10;
+
+    /** Reads a value of {@code replaced-hashes}. */
+    public static CopiedEntries parse(String text) {
+        return new CopiedEntries(
+                Stream.of(text.split(" ")).filter(mark -> mark.contains(".")).collect(Collectors.toSet()));
+    }
+
+    private static CopiedEntries of(List<AccessList> lists) {
+        Set<String> marks = new TreeSet<>();
+        lists.forEach(list -> list.entries().forEach((name, value) -> marks.add(mark(list, name, value))));
+        return new CopiedEntries(marks);
+    }
+
+    private static String mark(AccessList list, String name, String value) {
+        return start(list, name) + Sha256.hex(value).substring(0, HASH_DIGITS);
+    }
+
+    private static String start(AccessList list, String name) {
+        return list.kind().name().charAt(0) + Sha256.hex(name).substring(0, HASH_DIGITS) + ".";
+    }
+
+    /** Returns whether the definition had an entry with this name in a list of the same kind. */
+    public boolean has(AccessList list, String name) {
+        String start = start(list, name);
+        return marks.stream().anyMatch(mark -> mark.startsWith(start));
+    }
+
+    /** Returns the layer of an override, in which the lists that it replaces have followed the definition. */
+    static SettingsLayer follow(SettingsDocument override, SettingsLayer definition) {
+        List<List<Filter>> entries = override.layer().entries().stream()
+                .map(entry -> entry.stream()
+                        .map(filter -> follow(filter, override.replacedHashes(), definition))
+                        .toList())
+                .toList();
+        return new SettingsLayer(override.layer().values(), entries);
+    }
+
+    private static Filter follow(Filter own, Map<String, String> recorded, SettingsLayer definition) {
+        String key = EverydayAccess.keyOf(own);
+        String text = recorded.get(key);
+        if (text == null) {
+            return own;
+        }
+        JsonNode entry = ConfigJson.toJson(own.written());
+        List<AccessList> defined = lists(definition, key);
+        CopiedEntries copied = read(text, key, AccessList.in(entry), definition);
+        for (AccessList list : AccessList.in(entry)) {
+            list.setEntries(copied.follow(list, entriesOfKind(defined, list)));
+        }
+        copied.addNewLimits(entry, defined);
+        return entry.equals(ConfigJson.toJson(own.written())) ? own : withEntry(own, entry);
+    }
+
+    private Map<String, String> follow(AccessList own, Map<String, String> defined) {
+        Map<String, String> result = new LinkedHashMap<>();
+        own.entries().forEach((name, value) -> {
+            String present = defined.get(name);
+            if (!has(own, name)) {
+                result.put(name, value);
+            } else if (present != null) {
+                boolean onlyOverrideChanged =
+                        marks.contains(mark(own, name, present)) && !marks.contains(mark(own, name, value));
+                result.put(name, onlyOverrideChanged ? value : present);
+            }
+        });
+        if (own.entries().keySet().stream().anyMatch(name -> has(own, name))) {
+            defined.forEach((name, value) -> {
+                if (!has(own, name)) {
+                    result.putIfAbsent(name, value);
+                }
+            });
+        }
+        return result;
+    }
+
+    /** A login without {@code emails} or {@code groups} admits more users, so it gets a list that the definition gains. */
+    private void addNewLimits(JsonNode entry, List<AccessList> defined) {
+        for (AccessList list : defined) {
+            if (entry.get(AuthSchema.AUTH.name()) instanceof ObjectNode login
+                    && login.has(AuthSchema.LOGIN.name())
+                    && list.entries().keySet().stream().noneMatch(name -> has(list, name))) {
+                login.putIfAbsent(list.key(), list.owner().get(list.key()));
+            }
+        }
+    }
+
+    /**
+     * Reads a key's record. State format 2 has only one hash of the whole filter. A command appends to the list that it
+     * has copied, so the copy is the beginning of the list that has this hash.
+     */
+    private static CopiedEntries read(String text, String key, List<AccessList> own, SettingsLayer definition) {
+        Optional<Filter> defined = filter(definition, key);
+        if (!text.matches("[0-9a-f]{32}")) {
+            return parse(text);
+        }
+        if (defined.isEmpty() || hashOf(defined.get()).equals(text)) {
+            return of(lists(definition, key));
+        }
+        JsonNode former = ConfigJson.toJson(defined.get().written());
+        for (AccessList list : AccessList.in(former)) {
+            Map<String, String> beginning = new LinkedHashMap<>();
+            for (Map.Entry<String, String> next : entriesOfKind(own, list).entrySet()) {
+                beginning.put(next.getKey(), next.getValue());
+                list.setEntries(beginning);
+                if (hashOf(withEntry(defined.get(), former)).equals(text)) {
+                    return of(AccessList.in(former));
+                }
+            }
+        }
+        // The copies cannot be told from the operator's additions, so the status reports the difference.
+        return parse("");
+    }
+
+    private static String hashOf(Filter filter) {
+        return new SettingsLayer(Map.of(), List.of(List.of(filter))).accessHash();
+    }
+
+    /**
+     * Returns the {@link SettingsDocument#replacedHashes} to save with an edited override. An edit that brings a record
+     * of its own, as an earlier revision does, keeps it.
+     */
+    public static Map<String, String> toSave(
+            SettingsLayer definition, SettingsDocument before, SettingsDocument edited) {
+        Map<String, String> saved = new TreeMap<>();
+        for (String key : edited.replaced()) {
+            String former = before.replacedHashes().getOrDefault(key, "");
+            String given = edited.replacedHashes().getOrDefault(key, former);
+            List<AccessList> lists = lists(edited.layer(), key);
+            List<AccessList> formerLists = lists(before.layer(), key);
+            boolean isUnchanged = before.replaced().contains(key) && of(lists).equals(of(formerLists));
+            if (filter(definition, key).isEmpty()) {
+                // The definition may be away, and must not return with the entries that this edit has removed.
+                given = given.equals(RENEW) ? former : given;
+            } else if (given.equals(RENEW) || (given.equals(former) && !isUnchanged)) {
+                Set<String> marks = new TreeSet<>(of(lists(definition, key)).marks);
+                if (!given.equals(RENEW)) {
+                    marks.addAll(read(former, key, formerLists, definition).stillCopied(lists, of(formerLists)));
+                }
+                given = marks.isEmpty() ? NONE : String.join(" ", marks);
+            }
+            if (!given.isEmpty()) {
+                saved.put(key, given);
+            }
+        }
+        return saved;
+    }
+
+    /** A client that edits the stored list sends back entries that the definition has removed. They must stay out. */
+    private List<String> stillCopied(List<AccessList> edited, CopiedEntries stored) {
+        Set<String> starts = of(edited).marks.stream()
+                .filter(mark -> marks.contains(mark) || stored.marks.contains(mark))
+                .map(mark -> mark.substring(0, mark.indexOf('.') + 1))
+                .collect(Collectors.toSet());
+        return marks.stream()
+                .filter(mark -> starts.contains(mark.substring(0, mark.indexOf('.') + 1)))
+                .toList();
+    }
+
+    /** Returns whether the definition has changed, and the record does not say which entries were copied from it. */
+    static boolean isUnknown(SettingsDocument override, String key, SettingsLayer definition) {
+        String text = override.replacedHashes().getOrDefault(key, "");
+        return text.matches("[0-9a-f]{32}")
+                && filter(definition, key).isPresent()
+                && read(text, key, lists(override.layer(), key), definition)
+                        .marks
+                        .isEmpty();
+    }
+
+    /** Returns the filter for a key. If there are several, a client must pass them all, so none can be copied. */
+    private static Optional<Filter> filter(SettingsLayer layer, String key) {
+        List<Filter> ofKey = EverydayAccess.filtersWithKey(layer).stream()
+                .filter(filter -> EverydayAccess.keyOf(filter).equals(key))
+                .toList();
+        return ofKey.size() == 1 ? Optional.of(ofKey.get(0)) : Optional.empty();
+    }
+
+    private static List<AccessList> lists(SettingsLayer layer, String key) {
+        return filter(layer, key)
+                .map(filter -> AccessList.in(ConfigJson.toJson(filter.written())))
+                .orElse(List.of());
+    }
+
+    private static Map<String, String> entriesOfKind(List<AccessList> lists, AccessList model) {
+        return lists.stream()
+                .filter(list -> list.kind() == model.kind())
+                .findFirst()
+                .map(AccessList::entries)
+                .orElse(Map.of());
+    }
+
+    private static Filter withEntry(Filter filter, JsonNode entry) {
+        return SettingsSchema.toFilter(
+                (Mapping) ConfigJson.toNode(entry, filter.written().origin()));
+    }
+}
