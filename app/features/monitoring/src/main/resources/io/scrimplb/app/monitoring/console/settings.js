@@ -243,7 +243,7 @@ export function fileFields(keys) {
 export const domainsOf = values =>
   takesWholePort(values) ? [] : words(values.domains).map(domain => domain.replace(/^https?:\/\/|\/$/gi, ''));
 
-/** Matches a path that begins with a slash, or with a host. The load balancer refuses a host, and says what to write. */
+/** Matches a path that begins with a slash or a host. The load balancer refuses a host, and says what to write. */
 const HAS_START = /^(\/|[^/]*[.:][^/]*\/)/;
 
 /** @param {string} text */
