@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.http.Credentials;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Instances are reused, and are confined to one event loop.
  */
-public final class ConnectionSharing {
+public final class ConnectionSharing implements ConnectionPools.Borrower {
     /**
      * A client. An address is not enough to tell people apart, and neither is the connection of a proxy.
      *
@@ -40,6 +41,9 @@ public final class ConnectionSharing {
     private boolean personal;
     private boolean throughProxy;
 
+    /** Kept to save an allocation, because the next request often comes from the same client. */
+    private @Nullable Owner lastOwner;
+
     /** @param isProtected whether the response is only for clients that pass a filter */
     void begin(RequestHead head, Object from, boolean isProtected) {
         long credentials = Credentials.fingerprint(head);
@@ -51,16 +55,23 @@ public final class ConnectionSharing {
         personal = isProtected || credentials != Credentials.NONE || head.hasBody() || head.targetEnd > head.pathEnd;
     }
 
+    @Override
     public boolean isPersonal() {
         return personal;
     }
 
-    /**
-     * Returns the client whose connections the request may use, or null if it may use only shared ones. Behind a proxy, an
-     * anonymous request may come from anybody who has the same address.
-     */
+    /** Behind a proxy, an anonymous request may come from anybody who has the same address, so it owns nothing. */
+    @Override
     public @Nullable Owner owner() {
-        return personal || !throughProxy ? new Owner(fingerprint, Objects.requireNonNull(origin)) : null;
+        if (!personal && throughProxy) {
+            return null;
+        }
+        if (lastOwner == null
+                || lastOwner.fingerprint() != fingerprint
+                || !lastOwner.origin().equals(origin)) {
+            lastOwner = new Owner(fingerprint, Objects.requireNonNull(origin));
+        }
+        return lastOwner;
     }
 
     /**

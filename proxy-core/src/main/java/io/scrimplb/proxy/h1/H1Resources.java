@@ -5,7 +5,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInboundHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.BoundConnections;
-import io.scrimplb.proxy.exchange.ConnectionSharing;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeResources;
@@ -103,9 +102,9 @@ public final class H1Resources implements Exchange.Connector {
 
     @Override
     public @Nullable EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos) {
-        ConnectionSharing sharing = exchange.search().sharing();
+
         H1EndpointConnection kept =
-                pools.take(endpoint.state(), sharing.owner(), sharing.isPersonal(), loop.now(), maxIdleNanos);
+                pools.take(endpoint.state(), exchange.search().sharing(), loop.now(), maxIdleNanos);
         if (kept != null) {
             kept.serve(exchange);
         }

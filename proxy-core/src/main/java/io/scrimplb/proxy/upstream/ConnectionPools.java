@@ -82,6 +82,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
         void setIdleSinceNanos(long nanos);
     }
 
+    /** A request that needs a connection. */
+    public interface Borrower {
+        /** Returns true if the request must not use a shared connection, and false if it prefers one. */
+        boolean isPersonal();
+
+        /** Returns the {@linkplain Connection#owner owner} whose connections the request may use, or null for none. */
+        @Nullable
+        Object owner();
+    }
+
     public ConnectionPools(Loop loop) {
         this.loop = loop;
     }
@@ -89,17 +99,15 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
     /**
      * Takes a connection from the pool.
      *
-     * @param client the {@linkplain Connection#owner owner} whose connections may be used, or null for none
-     * @param personal false to prefer a connection that has no owner, and true to rule it out
      * @param maxIdleNanos the longest acceptable idle time
      * @return a connection, or null if none is suitable
      */
-    public @Nullable C take(
-            EndpointState endpoint, @Nullable Object client, boolean personal, long nowNanos, long maxIdleNanos) {
+    public @Nullable C take(EndpointState endpoint, Borrower borrower, long nowNanos, long maxIdleNanos) {
         List<C> pool = pools.get(endpoint);
         while (pool != null && !pool.isEmpty()) {
-            int index = findNewest(pool, personal ? client : null, nowNanos, maxIdleNanos);
-            if (index < 0 && !personal && client != null) {
+            int index = borrower.isPersonal() ? -1 : findNewest(pool, null, nowNanos, maxIdleNanos);
+            Object client = index < 0 ? borrower.owner() : null;
+            if (client != null) {
                 index = findNewest(pool, client, nowNanos, maxIdleNanos);
             }
             if (index < 0) {
