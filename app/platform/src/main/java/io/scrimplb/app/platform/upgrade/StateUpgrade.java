@@ -43,6 +43,7 @@ public final class StateUpgrade {
             },
             files -> {
                 LocalAddressesToFormat3.convert(files);
+                OpenClusterToFormat3.convert(files);
             });
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */

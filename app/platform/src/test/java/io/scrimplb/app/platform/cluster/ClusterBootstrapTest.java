@@ -94,7 +94,7 @@ class ClusterBootstrapTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {SECRET, "\"open-cluster\": false,"})
+    @ValueSource(strings = {OPEN, SECRET, "\"open-cluster\": false,"})
     void anUpgradedOpenClusterDoesNotOpenAgainWhenItLosesItsSetting(String setting) throws Exception {
         hasRun(start(PROVIDER + OPEN));
         new StateFormat(directory, Role.LOAD_BALANCER).write(StateFormat.Mark.of(2));
