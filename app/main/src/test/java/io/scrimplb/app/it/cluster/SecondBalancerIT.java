@@ -136,7 +136,7 @@ class SecondBalancerIT {
 
     /** The body, then the status. */
     private String readiness(String host) throws Exception {
-        return get(host, "-w", "%{http_code}", "http://127.0.0.1:9494/readyz");
+        return get(host, "-w", "%{http_code}", "--unix-socket", fabric.adminSocket(host), "http://localhost/readyz");
     }
 
     private String problems(String host) throws Exception {
