@@ -56,7 +56,7 @@ class HalfCloseTest {
         client.send(GET + GET + "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 5\r\n\r\nhello")
                 .halfClose();
 
-        assertThat(client.untilClosed()).contains("GET1", "GET2").endsWith("POST3");
+        assertThat(client.untilClosed()).contains("GET1", "GET2").endsWith("POST1");
     }
 
     @Test
