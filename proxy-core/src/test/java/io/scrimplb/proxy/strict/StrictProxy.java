@@ -9,6 +9,10 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.behaviour.ProxyClock;
 import io.scrimplb.proxy.behaviour.ThisMachine;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.http.HeaderField;
+import io.scrimplb.proxy.http.HeaderLines;
+import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -249,7 +253,10 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
 
     private void start() {
         server = ProxyEngine.create(
-                ProxyOptions.defaults().withTransport(transport).withEventLoops(1),
+                ProxyOptions.defaults()
+                        .withFilters(StrictProxy::ignoreCredentials)
+                        .withTransport(transport)
+                        .withEventLoops(1),
                 timeouts.equals(NO_TIMEOUTS) ? clock : System::nanoTime);
         replaceEndpoint();
     }
@@ -293,5 +300,19 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> closing.activeExchanges() == 0);
         }
+    }
+
+    /**
+     * Keeps the made-up headers of the cases from counting as credentials. The canary then takes the connection of a case
+     * whenever its framing allows that. The headers are forwarded as before.
+     */
+    private static @Nullable LocalReply ignoreCredentials(FilteredRequest request) {
+        HeaderLines lines = request.head().lines;
+        for (int i = 0; i < lines.count; i++) {
+            if (lines.kind[i] == HeaderField.OTHER) {
+                lines.kind[i] = HeaderField.USER_AGENT;
+            }
+        }
+        return null;
     }
 }
