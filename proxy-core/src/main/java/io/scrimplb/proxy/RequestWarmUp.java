@@ -24,6 +24,7 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -100,7 +101,8 @@ final class RequestWarmUp {
     private static byte[] request(String header) {
         return ascii("POST /search?q=1 HTTP/1.1\r\nHost: " + HOST + "\r\n" + header
                 + "User-Agent: Mozilla/5.0 (X11; Linux x86_64)\r\nAccept: text/html,*/*;q=0.8\r\n"
-                + "Accept-Language: en\r\nAccept-Encoding: gzip, br\r\nCookie: a=1\r\nContent-Length: 1\r\n\r\n"
+                + "Accept-Language: en\r\nAccept-Encoding: gzip, br\r\nCookie: a=1\r\n"
+                + "X-Forwarded-For: 192.0.2.1\r\nContent-Length: 1\r\n\r\n"
                 + (char) END);
     }
 
@@ -140,11 +142,20 @@ final class RequestWarmUp {
                         LimitSpec.defaults(),
                         new TimeoutSpec(limit, limit, limit, limit, limit, limit, limit),
                         List.of()))
-                .snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of());
+                .snapshot(Map.of(handle, listener), trustInLoopback(), Map.of());
         Listeners listeners = new Listeners(
                 loops, new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO), new ClientLimit());
         return ListeningSockets.bind(loops, anyPort, listeners.connections(listener, handle))
                 .address();
+    }
+
+    /**
+     * Lets all requests count as those of one forwarded client. Otherwise each client would need its own connection to
+     * the application, and closing these would block hundreds of ports.
+     */
+    private static ProxyTrust trustInLoopback() {
+        NetworkSet loopback = NetworkSet.parse(List.of("127.0.0.1", "::1"));
+        return new ProxyTrust(loopback, NetworkSet.NONE, NetworkSet.NONE, ProxyTrust.NONE.identityHeaders());
     }
 
     /**

@@ -51,8 +51,7 @@ public final class ConnectionSharing implements ConnectionPools.Borrower {
         origin = from;
         fingerprint = credentials + addresses;
         throughProxy = addresses != Credentials.NONE;
-        // A query may hold a token.
-        personal = isProtected || credentials != Credentials.NONE || head.hasBody() || head.targetEnd > head.pathEnd;
+        personal = isProtected || credentials != Credentials.NONE || head.hasBody() || Credentials.mayBeInQuery(head);
     }
 
     @Override

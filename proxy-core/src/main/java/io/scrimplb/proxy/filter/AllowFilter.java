@@ -10,6 +10,7 @@ import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,7 +150,9 @@ public final class AllowFilter implements RequestFilter {
         if (own != null || !chain.hasVisitors()) {
             return own;
         }
-        return chain.visitorsPass(this::admits, namesExactly(chain.client())) ? null : REFUSAL;
+        // A proxy may hide its visitor on purpose (RFC 7239, 6.2), and a deny list does not name that visitor.
+        Predicate<InetAddress> rule = visitor -> ClientChain.isUnknown(visitor) ? !allows : admits(visitor);
+        return chain.visitorsPass(rule, namesExactly(chain.client())) ? null : REFUSAL;
     }
 
     private boolean namesExactly(InetAddress client) {

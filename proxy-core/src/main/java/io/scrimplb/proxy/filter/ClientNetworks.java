@@ -30,7 +30,11 @@ final class ClientNetworks {
     /** The test for a rule that gives a client something. */
     boolean containsAll(ClientChain chain) {
         return contains(chain.client())
-                && (!chain.hasVisitors() || chain.visitorsPass(this::contains, namesExactly(chain.client())));
+                && (!chain.hasVisitors() || chain.visitorsPass(this::containsVisitor, namesExactly(chain.client())));
+    }
+
+    private boolean containsVisitor(InetAddress visitor) {
+        return !ClientChain.isUnknown(visitor) && contains(visitor);
     }
 
     /** The test for a rule that restricts a client. An address that cannot be read may be any address. */

@@ -110,7 +110,7 @@ public record ClientChain(InetAddress client, List<InetAddress> visitors, Consum
      */
     public boolean visitorsPass(Predicate<InetAddress> rule, boolean namesClient) {
         boolean pass = (namesClient && !client.isLoopbackAddress())
-                || visitors.stream().allMatch(visitor -> !isUnknown(visitor) && rule.test(visitor));
+                || visitors.stream().allMatch(rule);
         if (!pass) {
             onRefusal.accept(client);
         }

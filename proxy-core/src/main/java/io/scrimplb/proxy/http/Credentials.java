@@ -3,6 +3,7 @@ package io.scrimplb.proxy.http;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -20,9 +21,14 @@ public final class Credentials {
             accept- content- if- sec-ch- sec-fetch- sec-gpc sec-purpose cache-control dnt from idempotency-key origin
             pragma priority purpose range referer save-data upgrade-insecure-requests x-requested-with
             baggage sentry-trace traceparent tracestate x-amzn-trace-id x-cloud-trace-context
+            b3 x-b3- x-correlation-id x-datadog- x-request-start request-id newrelic
+            cdn-loop cloudfront- x-amz-cf-id x-azure-ref x-varnish x-timer fastly-ff
             cf-ipcountry cf-ray cf-visitor forwarded via x-forwarded-scheme x-forwarded-server x-forwarded-ssl
             x-forwarded-method x-forwarded-uri x-original-method x-original-url
             """;
+
+    /** The parameters with which pages version their files, count their pages and track their campaigns. */
+    private static final List<String> IMPERSONAL_PARAMETERS = List.of("v=", "ver=", "version=", "page=", "utm_");
 
     /** Selects the bits in which letters differ, whatever their case. */
     private static final int LETTER = 0x1f;
@@ -54,6 +60,33 @@ public final class Credentials {
             }
         }
         return hash;
+    }
+
+    /** Returns whether the query may hold a token, as every parameter does that is not known to be impersonal. */
+    public static boolean mayBeInQuery(RequestHead head) {
+        for (int at = head.pathEnd; at < head.targetEnd; at++) {
+            boolean beginsParameter = at == head.pathEnd || head.bytes[at] == '&' || head.bytes[at] == ';';
+            if (beginsParameter && !isImpersonalParameter(head, at + 1)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isImpersonalParameter(RequestHead head, int start) {
+        for (int i = 0; i < IMPERSONAL_PARAMETERS.size(); i++) {
+            String name = IMPERSONAL_PARAMETERS.get(i);
+            int matched = 0;
+            while (matched < name.length()
+                    && start + matched < head.targetEnd
+                    && head.bytes[start + matched] == name.charAt(matched)) {
+                matched++;
+            }
+            if (matched == name.length()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns a hash of the headers in which proxies, trusted or not, have named the client, or {@link #NONE}. */

@@ -8,6 +8,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,12 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
     /**
+     * The same time for a connection that only one client may use. Each new visitor leaves such a connection behind, so
+     * with a second, 10 visitors a second would occupy a server with 10 workers.
+     */
+    private static final long RESERVED_NANOS = 20_000_000L;
+
+    /**
      * The maximum number of idle connections across all endpoints. Each needs a file descriptor in the proxy and at the
      * endpoint.
      */
@@ -49,9 +56,17 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
      */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
+    /**
+     * How many evicted connections are closed in an orderly way each second. Each blocks its local port for a minute
+     * (TIME_WAIT), so four event loops stay within the usual 28,000 ports.
+     */
+    private static final int MAX_ORDERLY_EVICTIONS = 100;
+
     private final Loop loop;
     private final Map<EndpointState, List<C>> pools = new IdentityHashMap<>();
     private int idleCount;
+    private long evictionSecond;
+    private int evictions;
 
     /** A connection that can be pooled. */
     public interface Connection {
@@ -131,14 +146,28 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
      * each is usable by only one client. Left open, they could occupy all of the endpoint's workers.
      */
     private void makeRoom(List<C> pool, long nowNanos) {
-        if (nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS) {
-            closeOldest(pool);
-        } else if (pool.size() >= MAX_PASSED_OVER) {
-            // This can happen for every request. An orderly close blocks its local port for a minute (TIME_WAIT), so
-            // the
-            // usual 28,000 ports would last for only 470 requests a second.
-            idleCount--;
-            pool.remove(0).reset();
+        for (int i = 0; i < pool.size() && nowNanos - pool.get(i).idleSinceNanos() > RESERVED_NANOS; i++) {
+            if (pool.get(i).owner() != null || nowNanos - pool.get(i).idleSinceNanos() > REPLACEABLE_NANOS) {
+                evict(pool, i, nowNanos);
+                return;
+            }
+        }
+        if (pool.size() >= MAX_PASSED_OVER) {
+            evict(pool, 0, nowNanos);
+        }
+    }
+
+    /** Some servers log every reset, so connections are reset only when orderly closes would use up the local ports. */
+    private void evict(List<C> pool, int index, long nowNanos) {
+        long second = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
+        evictions = second == evictionSecond ? evictions + 1 : 1;
+        evictionSecond = second;
+        idleCount--;
+        C evicted = pool.remove(index);
+        if (evictions <= MAX_ORDERLY_EVICTIONS) {
+            evicted.close();
+        } else {
+            evicted.reset();
         }
     }
 
@@ -234,7 +263,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> extends
     /** A connection that only one client may use must not occupy a worker for long while others have requests. */
     private void closeReserved(EndpointState endpoint, List<C> pool, long nowNanos) {
         for (C connection : List.copyOf(pool)) {
-            if (connection.owner() != null && nowNanos - connection.idleSinceNanos() > REPLACEABLE_NANOS) {
+            if (connection.owner() != null && nowNanos - connection.idleSinceNanos() > RESERVED_NANOS) {
                 remove(endpoint, connection);
                 connection.close();
             }

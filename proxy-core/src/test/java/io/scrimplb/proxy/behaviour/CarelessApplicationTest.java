@@ -21,6 +21,7 @@ import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -160,6 +161,10 @@ class CarelessApplicationTest {
         assertThat(connection(proxy.client().get("a.test", "/")))
                 .isEqualTo(shared)
                 .isNotEqualTo(own);
+        assertThat(connection(proxy.client().get("a.test", "/a.js?v=3&utm_source=x", "X-Amz-Cf-Id: 1")))
+                .isEqualTo(shared);
+        assertThat(connection(proxy.client().get("a.test", "/a.js?v=3&token=x")))
+                .isNotEqualTo(shared);
     }
 
     private void useHttp(int version) {
@@ -168,6 +173,18 @@ class CarelessApplicationTest {
         } else if (version == 3) {
             proxy.overHttp3();
         }
+    }
+
+    @Test
+    void visitorsWithCookiesWhoComeOneAfterTheOtherOccupyOneWorker() throws IOException {
+        proxy.start(site());
+
+        for (int i = 0; i < 8; i++) {
+            proxy.client().get("a.test", "/", "Cookie: id=" + i);
+            proxy.passTime(Duration.ofMillis(50));
+        }
+
+        await().until(() -> endpoint.open() == 1);
     }
 
     @Test

@@ -182,6 +182,7 @@ class UntrustedProxyTest {
     void aDenyListRefusesTheVisitor() throws IOException {
         proxy.start(site(new DenySpec(List.of("198.51.100.0/24"))));
 
+        assertThat(status("X-Forwarded-For: unknown")).isEqualTo(200);
         assertThat(status(FOR_STRANGER)).isEqualTo(403);
         assertThat(status(FOR_COLLEAGUE)).isEqualTo(200);
     }
