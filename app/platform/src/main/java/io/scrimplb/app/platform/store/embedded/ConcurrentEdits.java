@@ -58,23 +58,34 @@ final class ConcurrentEdits {
 
     private Optional<Revision> merge(ObjectNode base, Revision earlier, Revision later) {
         var contents = new ContentMerge(base, content(earlier), content(later));
-        Revision merged = revision(contents, contents.byKey(), earlier, later);
+        List<Revision> both = List.of(later, earlier);
+        boolean hasDeletion = earlier.content().isEmpty() || later.content().isEmpty();
+        Revision merged = revision(both, earlier, contents.byKey(), hasDeletion);
         if (!isValid(merged)) {
-            merged = revision(contents, contents.laterEdit(), earlier, later);
+            // A deletion has taken all access away, so the other edit must not bring the application back.
+            merged = revision(both, earlier, hasDeletion ? Json.object() : contents.laterEdit(), hasDeletion);
+        }
+        if (!isValid(merged)) {
+            // If this were based on the earlier edit too, the guards would take the loss of its protection for a
+            // decision.
+            merged = revision(List.of(later), earlier, contents.laterEditAlone(), false);
         }
         return Optional.of(merged).filter(revision -> !content(revision).equals(content(later)));
     }
 
-    /** A millisecond later than its parents, so that it overrules no real edit. */
-    private static Revision revision(ContentMerge contents, ObjectNode result, Revision earlier, Revision later) {
-        boolean isDeleted = result.isEmpty()
-                && (earlier.content().isEmpty() || later.content().isEmpty());
+    /**
+     * Returns a revision that is a millisecond later than its parents, so that it overrules no real edit.
+     *
+     * @param parents the later edit first
+     */
+    private static Revision revision(
+            List<Revision> parents, Revision earlier, ObjectNode content, boolean hasDeletion) {
         return Revision.of(
-                later.key(),
-                contents.keepsEarlierProtection(result) ? List.of(later, earlier) : List.of(later),
-                isDeleted ? Optional.empty() : Optional.of(result.toString()),
+                earlier.key(),
+                parents,
+                hasDeletion && content.isEmpty() ? Optional.empty() : Optional.of(content.toString()),
                 AUTHOR,
-                later.time().plusMillis(1),
+                parents.get(0).time().plusMillis(1),
                 "merged with the concurrent revision " + earlier.id());
     }
 

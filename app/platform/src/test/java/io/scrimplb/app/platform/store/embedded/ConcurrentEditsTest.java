@@ -27,10 +27,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ConcurrentEditsTest {
     private static final DocumentKey BLOG = DocumentKey.parse("static-backends/blog");
 
-    /** Each of these two keys is valid alone. */
-    private static final ConfigurationRules RULES = candidate ->
-            candidate.content(BLOG).filter(text -> text.contains("\"port\"") && text.contains("\"address\"")).stream()
-                    .toList();
+    /** An address excludes a port, and a login a password. A timeout needs a port. */
+    private static final ConfigurationRules RULES = candidate -> candidate.content(BLOG).stream()
+            .map(DocumentContent::read)
+            .filter(keys -> (keys.has("port") && keys.has("address"))
+                    || (keys.has("password") && keys.has("login"))
+                    || (keys.has("timeout") && !keys.has("port")))
+            .map(Object::toString)
+            .toList();
 
     private final Map<Host, EmbeddedStore> stores = new HashMap<>();
     private final SimulatedFleet fleet = new SimulatedFleet(1, 3, process -> {
@@ -89,7 +93,14 @@ final class ConcurrentEditsTest {
             {} | {'password':'a:1'} | {'filters':[{'compress':true}]} | {'password':'a:1','filters':[{'compress':true}]}
             {'password':'a:1'} | {'password':'a:1','protected-paths':'/x'} | {'password':'a:1','allow':'n'} | {'password':'a:1','allow':'n'}
             {'filters':{'auth':{'users':{'a':'1','b':'1'}}}} | {'filters':{'auth':{'users':{'a':'1'}}}} | {'filters':[{'auth':{'users':{'a':'1','b':'1'}}},{'compress':true}]} | {'filters':{'auth':{'users':{'a':'1'}}}}
-            {'password':['a:1','b:1']} | {'password':'a:1','port':1} | {'password':['a:1','b:1'],'address':'x'} | {'password':['a:1'],'address':'x'}
+            {'password':['a:1','b:1']} | {'password':'a:1','port':1} | {'password':['a:1','b:1'],'address':'x'} | {'password':'a:1','address':'x'}
+            {} | {'password':'a:1'} | {'allow':'n'} | {'password':'a:1','allow':'n'}
+            {} | {'password':'a:1'} | {'allow':'n','protected-paths':'/x'} | {'password':'a:1','allow':'n'}
+            {'password':'a:1'} | {'password':'a:1','allow':'n'} | {'password':['a:1','c:1']} | {'password':['a:1','c:1'],'allow':'n'}
+            {'allow':'m','protected-paths':'/x'} | {'allow':'m','protected-paths':['/x','/y']} | {'allow':['m','n'],'protected-paths':'/x'} | {'allow':['m','n'],'protected-paths':['/x','/y']}
+            {'filters':{'deny':'m'}} | {'filters':{'deny':['m','n']}} | {'filters':{'deny':['m','o']}} | {'filters':[{'deny':['m','o']},{'deny':['m','n']}]}
+            {} | {'password':'a:1','replace':'password'} | {'allow':'n'} | {'password':'a:1','replace':['password'],'allow':'n'}
+            {} | {'password':'a:1','port':1} | {'address':'x'} | {'password':'a:1','address':'x'}
             {'header':'X'} | {'header':'X','password':'a:1'} | - | {'password':'a:1'}
             """)
     void keysAreMergedAndNobodyWhoWasRemovedReturns(String base, String earlier, String later, String result) {
@@ -149,14 +160,27 @@ final class ConcurrentEditsTest {
     void protectionThatLosesToALaterEditDoesNotCountAsWithdrawn() {
         put(a, "{}");
         partition(b);
-        Revision earlier = put(a, "{'password':'anna:1','header':'X'}");
-        put(b, "{'allow':'10.0.0.0/8'}");
+        Revision earlier = put(a, "{'password':'anna:1'}");
+        put(b, "{'login':'sso'}");
 
         partition();
 
-        Document merged = assertAgreed("{'allow':'10.0.0.0/8','header':'X'}");
+        Document merged = assertAgreed("{'login':'sso'}");
         assertThat(merged.lost()).containsExactly(earlier);
         assertThat(merged.lineage().descendsFrom(earlier.time().toEpochMilli())).isFalse();
+    }
+
+    @Test
+    void anEditDoesNotBringADeletedApplicationBack() {
+        put(a, "{'port':1}");
+        partition(b);
+        put(a, "-");
+        put(b, "{'port':1,'timeout':5}");
+
+        partition();
+
+        assertThat(stores.values())
+                .allMatch(store -> store.current().content(BLOG).isEmpty());
     }
 
     @Test
