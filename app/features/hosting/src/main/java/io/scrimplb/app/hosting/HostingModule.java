@@ -24,6 +24,7 @@ import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
@@ -96,7 +97,13 @@ public final class HostingModule implements FeatureModule {
             own.setHistory(history);
             Supplier<ApplicationDefaults> defaults =
                     () -> balancer.settings().defaults().with(balancer.config().shared());
-            var cluster = new UserRemoval.Cluster(documents, () -> definitions(balancer), defaults);
+            var cluster = new UserRemoval.Cluster(
+                    documents,
+                    () -> definitions(balancer),
+                    defaults,
+                    () -> balancer.control().status().registry().closedRoutes().stream()
+                            .map(ClosedRoute::application)
+                            .toList());
             context.addResources(ApplicationResources.of(hosted, Optional.of(cluster), Optional.of(history), defaults));
         }));
         balancer.add(FeatureGroup.GOODBYE, Feature.onLeave(hosted.announcer()::announceDeparture));
@@ -105,9 +112,11 @@ public final class HostingModule implements FeatureModule {
 
     /** Returns the definitions of all sources, those in force first. Blocks. */
     private static List<Definition> definitions(BalancerCore balancer) {
-        var all = new CompletableFuture<List<Definition>>();
-        balancer.control().runAfterAnnouncements(registry -> all.complete(registry.definitions()));
-        List<Definition> present = TimeLimit.awaitOrElse(all, Duration.ofSeconds(10), List.of());
+        var all = new CompletableFuture<Optional<List<Definition>>>();
+        balancer.control().runAfterAnnouncements(registry -> all.complete(Optional.of(registry.definitions())));
+        List<Definition> present = TimeLimit.awaitOrElse(
+                        all, Duration.ofSeconds(10), Optional.<List<Definition>>empty())
+                .orElseThrow(() -> new IllegalStateException("the routes are not being updated"));
         return Stream.concat(balancer.control().status().registry().definitions().values().stream(), present.stream())
                 .distinct()
                 .toList();

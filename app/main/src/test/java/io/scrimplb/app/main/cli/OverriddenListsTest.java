@@ -1,17 +1,21 @@
 package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an override has copied from labels follows their changes, and what the operator has changed stays. */
 @Tag(Part.SLOW)
@@ -159,14 +163,73 @@ class OverriddenListsTest {
     }
 
     @Test
-    void anOverrideOfStateFormat2FollowsTheLabelToo() throws Exception {
-        // That format has this one hash for the label with anna and bob.
-        send("PUT", OVERRIDE, users("anna", "bob", "carl") + """
-                , 'replace': ['password'], 'replaced-hashes': {'password': '893b7fb2688c71045a5e1c291f58dd8f'}""");
-
-        label(users("anna", "bob"));
-        assertThat(admitted()).isEqualTo("anna bob carl");
+    void aUserWhomTheLabelTakesOverFromTheOverrideIsOutWhenItDeletesThem() throws Exception {
         label(users("anna"));
+        override(users("anna", "carl"));
+        label(users("anna", "carl"));
+        await().until(() -> send("GET", OVERRIDE + "/revisions", "").contains("recorded the entries"));
+
+        label(users("anna"));
+
+        assertThat(admitted()).isEqualTo("anna");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", ", 'protected-paths': '/b'", ", 'protected-paths': ['/a', '/b']"})
+    void aUserStaysOutWhenTheLabelProtectsOtherPaths(String paths) throws Exception {
+        label(users("anna", "bob") + ", 'protected-paths': '/a'");
+        balancer.command("remove-user", "bob");
+
+        label(users("anna", "bob") + paths);
+
+        assertThat(balancer.status("/b", "bob:secret")).isEqualTo(401);
+        assertThat(balancer.status("/b", "anna:secret")).isEqualTo(200);
+        assertThat(balancer.status("/a", "anna:secret")).isEqualTo(200);
+    }
+
+    @Test
+    void aLongListCanBeOverridden() throws Exception {
+        label(IntStream.range(0, 250)
+                .mapToObj(number -> "'10.0.0." + number + "'")
+                .collect(Collectors.joining(",", "'allow': [", "]")));
+
+        balancer.command("add", "site", "--allow", "127.0.0.1");
+
+        assertThat(balancer.status("")).isEqualTo(200);
+    }
+
+    @Test
+    void anOverrideOfStateFormat2ThatRemovedAUserIsConvertedWhileTheLabelIsUnchanged() throws Exception {
+        overrideOfFormat2(users("bob", "carl"));
+        label(users("anna", "bob"));
+        await().until(() -> send("GET", OVERRIDE + "/revisions", "").contains("recorded the entries"));
+
+        label(users("anna"));
+
+        assertThat(admitted()).isEqualTo("carl");
+    }
+
+    @Test
+    void anOverrideOfStateFormat2WhoseCopiesAreUnknownKeepsOnlyWhatTheLabelHas() throws Exception {
+        overrideOfFormat2(users("bob", "carl", "dora"));
+
+        label(users("anna", "dora"));
+
+        assertThat(admitted()).isEqualTo("dora");
+    }
+
+    /** That format has this one hash for the label with anna and bob. */
+    private void overrideOfFormat2(String users) throws IOException {
+        send("PUT", OVERRIDE, users + """
+                , 'replace': ['password'], 'replaced-hashes': {'password': '893b7fb2688c71045a5e1c291f58dd8f'}""");
+    }
+
+    @Test
+    void anOverrideOfStateFormat2ThatAddedAUserFollowsALabelThatHasChangedBefore() throws Exception {
+        overrideOfFormat2(users("anna", "bob", "carl"));
+
+        label(users("anna"));
+
         assertThat(admitted()).isEqualTo("anna carl");
     }
 }

@@ -153,10 +153,11 @@ class RemoveUserTest {
         put("config/applications/site", "'password': ['anna:HASH', 'bob:HASH', 'eve:HASH'], 'replace': 'password'");
         balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "announcements/site", "");
 
-        balancer.command("remove-user", "bob");
+        assertThat(balancer.refusal("remove-user", "bob")).contains("could not be checked: site");
         put("announcements/site", site() + ", " + BOTH);
 
         assertThat(balancer.status("bob:secret")).isEqualTo(401);
+        balancer.command("remove-user", "bob");
         assertThat(balancer.status("anna:secret")).isEqualTo(200);
     }
 }

@@ -162,10 +162,10 @@ class BadInputTest {
                                 + " starts; write 8000-9000"),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-listen-ports\": []}}",
-                        "1:51 allowed-listen-ports: is empty, so no application could be reached; list some ports, or remove the key"),
+                        "1:51 allowed-listen-ports: is empty; add an entry, or remove the key to mean all ports and ranges"),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-domains\": [\"*\"]}}",
-                        "1:47 allowed-domains[0]: \"*\" is not a domain; leave the list empty to allow any host"),
+                        "1:47 allowed-domains[0]: \"*\" is not a domain; remove the key to allow any host"),
                 arguments(
                         "{\"load-balancer-config\": {\"trusted-proxies\": [\"10.0.0.0/33\"]}}",
                         "1:47 trusted-proxies[0]: must be a network such as"
@@ -218,7 +218,6 @@ class BadInputTest {
                                 + " scrimp.json:2:10; rename one of the two. To balance requests between them, give"
                                 + " both the same routes and different addresses"),
                 arguments("[]", "1:1: expected an object { … }, not a list"),
-                arguments("", "1:1: the file is empty; write at least {}"),
                 arguments("{} {}", "1:4: unexpected text after the end of the document; remove it"),
                 arguments("{\n  \"port\": 1,\n}", "3:1: not valid JSON: remove the comma before '}'"),
                 arguments("[".repeat(60) + "]".repeat(60), "1:51: is nested more than 50 levels deep"));
@@ -317,7 +316,8 @@ class BadInputTest {
         assertThat(LOADING.of(huge).problems())
                 .containsExactly("huge.json: is larger than 1024 KiB; check that it is the right file");
         assertThat(LOADING.of(binary).problems())
-                .containsExactly("binary.json: is not UTF-8 text; save the file as UTF-8");
+                .containsExactly(
+                        "binary.json: is not UTF-8 text in line 1, but perhaps Windows-1252; save the file as UTF-8");
         assertThat(LOADING.of(folder).problems()).containsExactly("folder.json: is a directory, not a file");
     }
 

@@ -196,6 +196,10 @@ public final class SchemaReader {
                     "expected a list of " + type.label() + " [ … ], not " + labelWithoutSecret(node));
             return Optional.empty();
         }
+        if (!elements.isEmpty() && elements.stream().allMatch(SchemaReader::isBlank)) {
+            problems.add(node.origin(), path, ScalarTypes.EMPTY);
+            return Optional.empty();
+        }
         if (elements.isEmpty() && type.defaultsToAll()) {
             problems.add(node.origin(), path, "is empty; add an entry, or remove the key to mean all " + type.label());
             return Optional.empty();
@@ -345,6 +349,13 @@ public final class SchemaReader {
 
     private static boolean isReported(ConfigNode node) {
         return node instanceof Scalar scalar && scalar.kind() == Kind.REPORTED;
+    }
+
+    private static boolean isBlank(ConfigNode node) {
+        return isNull(node)
+                || (node instanceof Scalar scalar
+                        && scalar.kind() != Kind.REPORTED
+                        && scalar.text().isBlank());
     }
 
     private static boolean isNull(ConfigNode node) {

@@ -173,7 +173,7 @@ final class AdminHandler {
                                 + " accepted only at the admin address"
                         : "a token is missing (Authorization: Bearer …); use the admin-token, which by default is in"
                                 + " admin-lb/token or admin-backend/token in the state directory, or for a load balancer"
-                                + " a token from 'scrimp token create --role viewer'. Prometheus reads it from the file"
+                                + " a token from 'scrimp token create --role viewer --name prometheus'. Prometheus reads it from the file"
                                 + " in authorization.credentials_file");
         return isLocal ? new RequestRefusedException(withSocketIfRefused(refusal.reply())) : refusal;
     }

@@ -71,16 +71,25 @@ final class ConfigChanges {
      */
     Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
             throws StoreException {
-        return save(request, key, content, expected, request.parameter("strict").equals(Optional.of("true")));
+        return saveAsItIs(
+                request,
+                key,
+                content.map(text -> rules.completed(key, text)),
+                expected,
+                request.parameter("strict").equals(Optional.of("true")));
     }
 
-    /** @param strict whether to refuse a valid document with which an application could not be served */
-    Reply save(
+    /**
+     * Saves the content as it is, as an earlier revision needs in order to keep its meaning.
+     *
+     * @param strict whether to refuse a valid document with which an application could not be served
+     */
+    Reply saveAsItIs(
             AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected, boolean strict)
             throws StoreException {
         Edit edit = new Edit(
                 key,
-                content.map(text -> rules.completed(key, text)),
+                content,
                 expected,
                 request.caller().author(),
                 request.parameter("comment").orElse(""));

@@ -287,7 +287,7 @@ public final class ConfigResources {
 
         Optional<String> basis = changes.basis(request, key, Optional.of(document.current()));
         // Another application may have taken a route since, which somebody who merely undoes has not looked at.
-        return changes.save(
+        return changes.saveAsItIs(
                 request, key, content, basis, request.parameter(REVISION).isEmpty());
     }
 

@@ -166,13 +166,6 @@ public final class ConfigChecks {
         }
         checkSections(Place.CERTIFICATES, root, schema);
         checkSections(Place.LOAD_BALANCER, root, schema);
-        if (root.has(LoadBalancerSchema.ALLOWED_LISTEN_PORTS)
-                && root.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
-            problems.add(
-                    root,
-                    LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
-                    "is empty, so no application could be reached; list some ports, or remove the key");
-        }
         checkSections(Place.LOGINS, root, schema);
         applications.checkSettings(root, SettingsSchema.FILTERS);
         root.find(LoadBalancerSchema.STATIC_BACKENDS)

@@ -66,13 +66,12 @@ final class EverydayKeysTest {
     @ValueSource(
             strings = {
                 "'password': null",
-                "'password': []",
                 "'password': 'hunter2'",
                 "'password': 'anna:hunter2'",
                 "'password': {'anna': 'hunter2'}",
                 "'login': null",
                 "'login': {}",
-                "'login': {'name': 'sso', 'emails': []}",
+                "'login': {'name': 'sso', 'emails': null}",
                 "'allow': null",
                 "'allow': 'file:/etc/passwd'",
                 "'header': 'hunter2'"

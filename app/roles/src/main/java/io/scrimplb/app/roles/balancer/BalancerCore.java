@@ -459,6 +459,7 @@ public final class BalancerCore {
             }
         });
         add(FeatureGroup.STORE, used);
+        add(new OverrideRecords(used, config, () -> control.status().registry().definitions()));
         return features;
     }
 

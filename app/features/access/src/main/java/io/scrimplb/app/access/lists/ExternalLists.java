@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held.
  *
- * <p>A faulty file protects more, never less. A deny list keeps its last good contents, whereas an allow list admits only
- * the networks that can be read in the file now.
+ * <p>A faulty file protects more, never less. An allow list admits only the networks that can be read in the file
+ * now, and a deny list refuses these as well as its last good contents.
  */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -190,7 +190,9 @@ public final class ExternalLists implements AutoCloseable {
                     ? filter
                     : filter.map(list -> new AllowFilter.Bound(
                             (ClientListSpec) list,
-                            used.stream().map(watched -> watched.seenBy(list)).toList(),
+                            used.stream()
+                                    .flatMap(watched -> watched.seenBy(list))
+                                    .toList(),
                             revision));
         });
         return filters.equals(upstream.filters()) ? upstream : upstream.withOnly(filters);
@@ -382,11 +384,17 @@ public final class ExternalLists implements AutoCloseable {
         lists.values().forEach(this::endWait);
     }
 
-    /** A file as an allow list sees it. One that has never been valid may be no list at all, so it admits nobody. */
-    private record AllowedFile(WatchedList file) implements AllowFilter.ExternalList {
+    /**
+     * The networks that can be read in a file now. One that has never been valid may be no list at all, so it has none.
+     *
+     * @param ifUnreadable what holds while the file cannot be read; null for "not known"
+     */
+    private record PresentFile(WatchedList file, @Nullable NetworkSet ifUnreadable)
+            implements AllowFilter.ExternalList {
         @Override
         public @Nullable NetworkSet networks() {
-            return file.networks() == null ? null : file.listed;
+            NetworkSet present = file.networks() == null ? null : file.listed;
+            return present == null ? ifUnreadable : present;
         }
 
         @Override
@@ -471,8 +479,13 @@ public final class ExternalLists implements AutoCloseable {
             }
         }
 
-        AllowFilter.ExternalList seenBy(FilterSpec filter) {
-            return filter instanceof AllowSpec && name.kind() == Kind.FILE ? new AllowedFile(this) : this;
+        Stream<AllowFilter.ExternalList> seenBy(FilterSpec filter) {
+            if (name.kind() != Kind.FILE) {
+                return Stream.of(this);
+            }
+            return filter instanceof AllowSpec
+                    ? Stream.of(new PresentFile(this, null))
+                    : Stream.of(this, new PresentFile(this, NetworkSet.NONE));
         }
 
         void forget() {

@@ -146,7 +146,7 @@ class ExternalListsTest {
         switch (damage) {
             case "emptied" -> write("");
             case "blank" -> write("\n");
-            case "invalid" -> write("10.0.0.2\nsecret\n");
+            case "invalid" -> write("10.0.0.3\nsecret\n");
             case "cut" -> write("10.0.0.0/2");
             case "endless" -> write("secret".repeat(1000));
             case "many" -> write("10.0.0.2\n".repeat(201));
@@ -200,6 +200,16 @@ class ExternalListsTest {
         poll(2);
         assertThat(admitted("10.0.0.1")).isNotEmpty();
         assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aMistakeInADenyListDiscardsNoOldAndNoNewAddress() throws Exception {
+        bind(new DenySpec(List.of(write("10.0.0.1\n"))));
+
+        write("10.0.0.2\n10.0.0.3,\n");
+        poll(2);
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2", "10.0.0.4")).containsExactly("10.0.0.4");
     }
 
     @Test

@@ -105,7 +105,7 @@ public final class ApplicationDocuments {
     void put(String name, ObjectNode content, Author author) throws RefusedException {
         Optional<Stored> present = find(name);
         if (present.isPresent()) {
-            var unused = apply(present.get(), content, author);
+            var unused = applyAsItIs(present.get(), content, author);
         } else {
             var unused = save(new DocumentKey(KIND, name), Optional.of(content), Edit.NO_DOCUMENT, author);
         }
@@ -113,10 +113,14 @@ public final class ApplicationDocuments {
 
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
     public Placement apply(Stored before, ObjectNode content, Author author) throws RefusedException {
+        return applyAsItIs(before, completed(before.key(), content), author);
+    }
+
+    private Placement applyAsItIs(Stored before, ObjectNode content, Author author) throws RefusedException {
         Application edited = parse(before.key(), content).get(0);
         boolean wasOutdated = changes.checkRewriting(List.of(edited)).isPresent();
         List<NewGuards> newlyGuarded = changes.newGuards(edited);
-        String saved = save(before.key(), Optional.of(completed(before.key(), content)), before.revision(), author);
+        String saved = save(before.key(), Optional.of(content), before.revision(), author);
         try {
             return changes.ask(Inquiry.Question.SERVING, edited);
         } catch (RefusedException e) {

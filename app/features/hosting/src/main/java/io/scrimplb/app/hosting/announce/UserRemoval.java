@@ -37,20 +37,27 @@ public final class UserRemoval {
      * What a load balancer has beyond its own files.
      *
      * @param definitions supplies the definitions of all sources, those in force first
+     * @param absent supplies the applications whose protected routes are closed, which may be for lack of a definition
      */
     public record Cluster(
             ApplicationDocuments documents,
             Supplier<List<Definition>> definitions,
-            Supplier<ApplicationDefaults> defaults) {}
+            Supplier<ApplicationDefaults> defaults,
+            Supplier<List<String>> absent) {}
 
     /**
      * @param changed the files and documents that were changed
      * @param stillNamed the places that name the user and cannot be edited from here
      * @param stillAdmitted the applications whose lists let the user in, by name or by domain
+     * @param unchecked the protected applications that are away, and may name the user when they return
      * @param failures one line for each place that could not be changed
      */
     public record Result(
-            List<String> changed, List<String> stillNamed, List<String> stillAdmitted, List<String> failures) {}
+            List<String> changed,
+            List<String> stillNamed,
+            List<String> stillAdmitted,
+            List<String> unchecked,
+            List<String> failures) {}
 
     private final String user;
     private final Author author;
@@ -58,6 +65,7 @@ public final class UserRemoval {
     private final SortedSet<String> changed = new TreeSet<>();
     private final SortedSet<String> stillNamed = new TreeSet<>();
     private final SortedSet<String> stillAdmitted = new TreeSet<>();
+    private final SortedSet<String> unchecked = new TreeSet<>();
     private final List<String> failures = new ArrayList<>();
 
     /** @param user the name that goes with a password, or an e-mail address */
@@ -76,7 +84,12 @@ public final class UserRemoval {
         });
         changes.awaitRoutes();
         cluster.ifPresentOrElse(this::runInCluster, this::reportOwnDefinitions);
-        return new Result(List.copyOf(changed), List.copyOf(stillNamed), List.copyOf(stillAdmitted), failures);
+        return new Result(
+                List.copyOf(changed),
+                List.copyOf(stillNamed),
+                List.copyOf(stillAdmitted),
+                List.copyOf(unchecked),
+                failures);
     }
 
     private void editFile(String name, ApplicationFile file) {
@@ -116,6 +129,9 @@ public final class UserRemoval {
         // An override may be waiting for its application.
         documents.keys().filter(UserRemoval::isOverride).forEach(key -> editDocument(documents, documents.read(key)));
         report(definitions, cluster.defaults().get());
+        unchecked.addAll(cluster.absent().get());
+        definitions.forEach(
+                definition -> unchecked.remove(definition.application().name()));
     }
 
     private static boolean isOverride(DocumentKey key) {

@@ -35,7 +35,7 @@ public final class RemoveUserCommand {
                 "",
                 "Run it on a load balancer. It lists the labels and files that it cannot edit.",
                 "An application that loses its last user admits nobody.",
-                "Exit code 1 means that a list still lets the user in.");
+                "Exit code 1 means that the user may still get in; the message says where.");
         Supplier<String> named = CommandSpecs.argument(spec, "NAME|EMAIL", "The user");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.setAction(
@@ -78,6 +78,11 @@ public final class RemoveUserCommand {
         }
         result.stillNamed().forEach(place -> context.out().println("still named by " + place + "; edit that too"));
         remaining.addAll(result.failures());
+        if (!result.unchecked().isEmpty()) {
+            remaining.add("these protected applications are away and could not be checked: "
+                    + String.join(", ", result.unchecked())
+                    + ". Run this again when they are back; 'scrimp reopen' forgets those that are gone for good");
+        }
         if (!result.stillAdmitted().isEmpty()) {
             remaining.add(
                     String.join(", ", result.stillAdmitted())

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.settings;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.application.SettingsLayer.Filter;
@@ -10,6 +11,7 @@ import io.scrimplb.io.Sha256;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,27 +26,32 @@ import java.util.stream.Stream;
  * <ul>
  * <li>An entry that the definition has since removed or changed is removed or changed.
  * <li>An entry that it has since gained is added, unless the override kept nothing of that list.
+ * <li>A path that it has since begun to protect is protected.
  * </ul>
  *
  * @param marks for each entry, a hash of its name and one of its value, joined by a dot
  */
-public record CopiedEntries(Set<String> marks) {
+public record CopiedEntries(NavigableSet<String> marks) {
     /** In place of a key's marks, says that its lists were edited starting from the values in force. */
     public static final String RENEW = "renew";
 
     /** In place of a key's marks, says that nothing was copied. */
     private static final String NONE = "none";
 
+    /** Begins the mark of the definition's {@link ProtectedPaths}. */
+    private static final String PATHS = "paths.";
+
     private static final int HASH_DIGITS = 10;
 
     /** Reads a value of {@code replaced-hashes}. */
     public static CopiedEntries parse(String text) {
-        return new CopiedEntries(
-                Stream.of(text.split(" ")).filter(mark -> mark.contains(".")).collect(Collectors.toSet()));
+        return new CopiedEntries(Stream.of(text.split(" "))
+                .filter(mark -> mark.contains("."))
+                .collect(Collectors.toCollection(TreeSet::new)));
     }
 
     private static CopiedEntries of(List<AccessList> lists) {
-        Set<String> marks = new TreeSet<>();
+        NavigableSet<String> marks = new TreeSet<>();
         lists.forEach(list -> list.entries().forEach((name, value) -> marks.add(mark(list, name, value))));
         return new CopiedEntries(marks);
     }
@@ -60,7 +67,8 @@ public record CopiedEntries(Set<String> marks) {
     /** Returns whether the definition had an entry with this name in a list of the same kind. */
     public boolean has(AccessList list, String name) {
         String start = start(list, name);
-        return marks.stream().anyMatch(mark -> mark.startsWith(start));
+        String next = marks.ceiling(start);
+        return next != null && next.startsWith(start);
     }
 
     /** Returns the layer of an override, in which the lists that it replaces have followed the definition. */
@@ -86,6 +94,7 @@ public record CopiedEntries(Set<String> marks) {
             list.setEntries(copied.follow(list, entriesOfKind(defined, list)));
         }
         copied.addNewLimits(entry, defined);
+        filter(definition, key).ifPresent(present -> copied.addNewPaths((ObjectNode) entry, own, present));
         return entry.equals(ConfigJson.toJson(own.written())) ? own : withEntry(own, entry);
     }
 
@@ -111,6 +120,24 @@ public record CopiedEntries(Set<String> marks) {
         return result;
     }
 
+    /** If the definition protects other paths by now, the override protects them too, so that it still replaces it. */
+    private void addNewPaths(ObjectNode entry, Filter own, Filter defined) {
+        List<String> paths = ProtectedPaths.of(defined);
+        boolean haveChanged =
+                marks.stream().anyMatch(mark -> mark.startsWith(PATHS)) && !marks.contains(markOfPaths(defined));
+        if (!haveChanged || ProtectedPaths.cover(ProtectedPaths.of(own), paths)) {
+            return;
+        }
+        if (paths.isEmpty()) {
+            entry.remove(ConditionSchema.WHEN.name());
+        } else {
+            ArrayNode all = entry.putObject(ConditionSchema.WHEN.name()).putArray(ProtectedPaths.NAME);
+            Stream.concat(ProtectedPaths.of(own).stream(), paths.stream())
+                    .distinct()
+                    .forEach(all::add);
+        }
+    }
+
     /** A login without {@code emails} or {@code groups} admits more users, so it gets a list that the definition gains. */
     private void addNewLimits(JsonNode entry, List<AccessList> defined) {
         for (AccessList list : defined) {
@@ -123,7 +150,8 @@ public record CopiedEntries(Set<String> marks) {
     }
 
     /**
-     * Reads a key's record. State format 2 has only one hash of the whole filter. A command appends to the list that it
+     * Reads a key's record. State format 2 has only one hash of the whole filter, which is converted as soon as it
+     * matches. If the definition has changed before that, there is another way: a command appends to the list that it
      * has copied, so the copy is the beginning of the list that has this hash.
      */
     private static CopiedEntries read(String text, String key, List<AccessList> own, SettingsLayer definition) {
@@ -145,8 +173,14 @@ public record CopiedEntries(Set<String> marks) {
                 }
             }
         }
-        // The copies cannot be told from the operator's additions, so the status reports the difference.
-        return parse("");
+        // The copies cannot be told from the operator's additions. If there are any, every entry counts as a copy.
+        CopiedEntries present = of(lists(definition, key));
+        if (own.stream()
+                .noneMatch(list -> list.entries().keySet().stream().anyMatch(name -> present.has(list, name)))) {
+            return parse(NONE);
+        }
+        present.marks.addAll(of(own).marks);
+        return present;
     }
 
     private static String hashOf(Filter filter) {
@@ -170,11 +204,11 @@ public record CopiedEntries(Set<String> marks) {
                 // The definition may be away, and must not return with the entries that this edit has removed.
                 given = given.equals(RENEW) ? former : given;
             } else if (given.equals(RENEW) || (given.equals(former) && !isUnchanged)) {
-                Set<String> marks = new TreeSet<>(of(lists(definition, key)).marks);
+                Set<String> marks = present(definition, key);
                 if (!given.equals(RENEW)) {
                     marks.addAll(read(former, key, formerLists, definition).stillCopied(lists, of(formerLists)));
                 }
-                given = marks.isEmpty() ? NONE : String.join(" ", marks);
+                given = String.join(" ", marks);
             }
             if (!given.isEmpty()) {
                 saved.put(key, given);
@@ -194,14 +228,45 @@ public record CopiedEntries(Set<String> marks) {
                 .toList();
     }
 
-    /** Returns whether the definition has changed, and the record does not say which entries were copied from it. */
-    static boolean isUnknown(SettingsDocument override, String key, SettingsLayer definition) {
-        String text = override.replacedHashes().getOrDefault(key, "");
-        return text.matches("[0-9a-f]{32}")
-                && filter(definition, key).isPresent()
-                && read(text, key, lists(override.layer(), key), definition)
-                        .marks
-                        .isEmpty();
+    /**
+     * Returns the records that must be saved anew, by key. An entry that the definition gains while the override has it
+     * too counts as a copy from then on. A hash of state format 2 is converted while it still matches.
+     */
+    public static Map<String, String> updates(SettingsDocument override, SettingsLayer definition) {
+        Map<String, String> updates = new TreeMap<>();
+        for (String key : override.replaced()) {
+            String text = override.replacedHashes().getOrDefault(key, "");
+            List<AccessList> own = lists(override.layer(), key);
+            List<AccessList> defined = lists(definition, key);
+            CopiedEntries copied = parse(text);
+            List<String> gained = defined.stream()
+                    .flatMap(list -> list.entries().entrySet().stream()
+                            .filter(entry -> !copied.has(list, entry.getKey()))
+                            .filter(entry -> entriesOfKind(own, list).containsKey(entry.getKey()))
+                            .map(entry -> mark(list, entry.getKey(), entry.getValue())))
+                    .toList();
+            boolean matches = filter(definition, key)
+                    .filter(filter -> hashOf(filter).equals(text))
+                    .isPresent();
+            if (matches || (text.isEmpty() && !gained.isEmpty())) {
+                updates.put(key, String.join(" ", present(definition, key)));
+            } else if (!copied.marks.isEmpty() && copied.marks.addAll(gained)) {
+                updates.put(key, String.join(" ", copied.marks));
+            }
+        }
+        return updates;
+    }
+
+    /** Returns the marks of a key's entries and of its paths. */
+    private static Set<String> present(SettingsLayer definition, String key) {
+        Set<String> marks = of(lists(definition, key)).marks;
+        filter(definition, key).ifPresent(filter -> marks.add(markOfPaths(filter)));
+        return marks;
+    }
+
+    private static String markOfPaths(Filter filter) {
+        String paths = String.join(" ", new TreeSet<>(ProtectedPaths.of(filter)));
+        return PATHS + Sha256.hex(paths).substring(0, HASH_DIGITS);
     }
 
     /** Returns the filter for a key. If there are several, a client must pass them all, so none can be copied. */

@@ -76,16 +76,11 @@ public record EverydayAccess(
                 || (overriding.has("password") && !overriding.get("password").equals(defined.get("password")));
     }
 
-    /**
-     * Returns the replaced keys for which the definition misleads its reader: it has a value that is not in force, or
-     * its changes cannot be applied.
-     */
+    /** Returns the replaced keys for which the definition misleads its reader, because it has a value that is not in force. */
     static List<String> ignoredKeys(SettingsLayer definition, SettingsDocument override) {
         EverydayAccess access = of(definition, override);
         return override.replaced().stream()
-                .filter(key -> hasMore(access.defined, access.inForce, key)
-                        || (CopiedEntries.isUnknown(override, key, definition)
-                                && hasMore(access.inForce, access.defined, key)))
+                .filter(key -> hasMore(access.defined, access.inForce, key))
                 .toList();
     }
 

@@ -276,7 +276,7 @@ public final class FilterSchema {
 
     public static final Key<Map<String, String>> REPLACED_HASHES = Key.of(
             "replaced-hashes",
-            new MapType<>("keys and hashes", ScalarTypes.TEXT, ScalarTypes.TEXT),
+            new MapType<>("keys and hashes", ScalarTypes.TEXT, new ScalarType<>("hashes", text -> text)),
             "Written by the load balancer, so that entries that were copied from the definition follow its changes.");
 
     private FilterSchema() {}

@@ -98,15 +98,15 @@ public record SettingsDocument(
         if (replaced.isEmpty()) {
             return this;
         }
-        List<SettingsLayer.Filter> remaining = new ArrayList<>(EverydayAccess.filtersWithKey(layer));
+        SettingsLayer followed = CopiedEntries.follow(this, definition);
+        List<SettingsLayer.Filter> remaining = new ArrayList<>(EverydayAccess.filtersWithKey(followed));
         remaining.addAll(EverydayAccess.filtersWithKey(definition.withFilters(filter -> !isReplaced(filter))));
         boolean leavesProtection = !remaining.isEmpty()
                 && EverydayAccess.filtersWithKey(definition).stream()
                         .filter(this::isReplaced)
                         .allMatch(old -> hasSuccessor(old, remaining));
         return leavesProtection
-                ? new SettingsDocument(
-                        CopiedEntries.follow(this, definition), removedFilters, replaced, replacedHashes, complete)
+                ? new SettingsDocument(followed, removedFilters, replaced, replacedHashes, complete)
                 : new SettingsDocument(layer, removedFilters, List.of(), Map.of(), complete);
     }
 

@@ -175,6 +175,9 @@ class EditorFormsTest {
             password:~  # - anna:HASH                      | false
             login:~  name: sso~  emails:~  # - a@b.test    | false
             filters:~  - auth:~      users:~        # anna | false
+            password: ""                                   | false
+            password:~  -                                  | false
+            allow: " "                                     | false
             allow: 10.0.0.1~weigth: 1                      | true
             allow: 10.0.0.1~paths:~  # - /a                | true
             """)

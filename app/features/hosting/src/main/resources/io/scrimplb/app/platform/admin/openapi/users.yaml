@@ -11,11 +11,12 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [changed, still-named, still-admitted, failures]
+                required: [changed, still-named, still-admitted, unchecked, failures]
                 properties:
                   changed: {type: array, items: {type: string}, description: The files and documents that were changed}
                   still-named: {type: array, items: {type: string}, description: The labels and files that name the user and cannot be edited from here}
                   still-admitted: {type: array, items: {type: string}, description: "The applications whose lists let the user in, by name or by domain"}
+                  unchecked: {type: array, items: {type: string}, description: "The protected applications that are away, and may name the user when they return"}
                   failures: {type: array, items: {type: string}, description: One line for each place that could not be changed}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/users/{name}/sessions:
