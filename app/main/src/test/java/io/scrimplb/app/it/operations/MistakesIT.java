@@ -48,7 +48,8 @@ class MistakesIT {
     @Test
     void aPublicAddressWithoutASecretIsRefused() throws Exception {
         Path file = write(
-                "lb.json", "{\"bind-address\": \"8.8.8.8\", \"provider\": \"dummy\", \"admin-address\": \"off\"}");
+                "lb.json",
+                "{\"bind-address\": \"8.8.8.8\", \"provider\": \"dummy\", \"open-cluster\": true, \"admin-address\": \"off\"}");
         Scrimp lb = rig.scrimp("lb", "-c", file.toString()).run();
         assertThat(onlyComplaint(lb, CONFIGURATION)).contains("bind-address", "8.8.8.8", "secret");
     }

@@ -194,7 +194,8 @@ class FirstMachineIT {
         machine.run("add", "app", "--php");
         assertThat(HttpClientConnection.get(port, "app.test", script).status()).isEqualTo(403);
 
-        assertThat(edit("app", "s|uploads|media|").awaitExit()).isZero();
+        assertThat(edit("app", "s|^files: {|files: {no-scripts-in: media, |").awaitExit())
+                .isZero();
         machine.run("add", "app", "--php");
         assertThat(HttpClientConnection.get(port, "app.test", script).body()).isEqualTo("ran");
     }
