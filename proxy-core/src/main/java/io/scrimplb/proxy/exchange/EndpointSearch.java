@@ -167,7 +167,7 @@ public final class EndpointSearch {
             }
         } else {
             if (sharing.isPersonal()) {
-                connection.reserveFor(Objects.requireNonNull(sharing.owner()));
+                connection.reserveFor(sharing);
             }
             connection.release(another && !sendsProxyHeader() && !hidesCookieOwner);
         }

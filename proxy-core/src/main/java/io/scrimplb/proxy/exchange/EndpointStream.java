@@ -82,7 +82,7 @@ public interface EndpointStream {
     void setReading(boolean on);
 
     /** Keeps other clients from the connection once it is released. Only HTTP/1.1 needs this. */
-    default void reserveFor(ConnectionSharing.Owner client) {}
+    default void reserveFor(ConnectionSharing request) {}
 
     /**
      * Releases the connection after a complete response.

@@ -211,8 +211,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void reserveFor(ConnectionSharing.Owner client) {
-        owner = client;
+    public void reserveFor(ConnectionSharing request) {
+        owner = Objects.requireNonNull(request.owner());
     }
 
     @Override
