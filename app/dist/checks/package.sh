@@ -55,7 +55,7 @@ check_manuals() {
   local help page commands options command root=$work/server/root
   help=$(on server scrimp "$@" --help)
   page=$(MANWIDTH=200 man --nh --local-file "$root/usr/share/man/man1/$(IFS=-; echo "scrimp${*:+-$*}").1.gz")
-  commands=$(sed -nE '/^(Commands|Run):/,/^$/s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help" |
+  commands=$(sed -nE '/^(Commands|This machine):/,/^$/s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help" |
     sort | xargs)
   options=$(grep -E '^(  |      )-' <<<"$help" | option_names)
   has "options in the help of 'scrimp $*'" --help "$options"

@@ -217,7 +217,7 @@ class ChaosIT {
                             members.get("lb3").signal("STOP");
                             Waiting.until(
                                     "it is removed",
-                                    () -> ask("lb2", "/metrics").contains("scrimp_members{role=\"load-balancer\"} 2"));
+                                    () -> api("lb2", "/metrics").contains("scrimp_members{role=\"load-balancer\"} 2"));
                             members.get("lb3").signal("CONT");
                         },
                         () -> {}),
@@ -386,7 +386,7 @@ class ChaosIT {
         long served = 0;
         for (String host : BALANCERS) {
             if (members.containsKey(host)) {
-                served += ask(host, "/metrics")
+                served += api(host, "/metrics")
                         .lines()
                         .filter(line -> line.startsWith("scrimp_requests_total") && line.contains("2xx"))
                         .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
@@ -531,10 +531,6 @@ class ChaosIT {
             }
         }
         return fit;
-    }
-
-    private String ask(String host, String path) throws Exception {
-        return fabric.api(host, path);
     }
 
     /** The socket may be on a disk that only the load balancer's process has mounted. */

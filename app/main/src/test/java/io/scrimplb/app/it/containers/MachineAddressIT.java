@@ -123,11 +123,11 @@ class MachineAddressIT {
     }
 
     @Test
-    void aSharedLoopbackAddressIsReportedWithTwoLoadBalancersUntilTheHintIsFollowed() throws Exception {
+    void aSharedLoopbackAddressOfAnotherMachineIsReportedUntilTheHintIsFollowed() throws Exception {
         share("127.0.0.1");
         assertThat(problems()).doesNotContain("shared-address-local");
 
-        site.balancer(config -> configure(config, "second"));
+        send("PATCH", DOCUMENT, "{\"local-to\": {\"127.0.0.1:%d\": \"another\"}}".formatted(port));
         Waiting.until("the warning", () -> problems().contains("shared-address-local"));
         String arguments = problems().replaceFirst(".*'scrimp (add [^']*).*", "$1") + " -c " + balancer.file();
         var command =

@@ -202,6 +202,11 @@ public final class ClusterSetup {
         if (!config.secured() && !config.open()) {
             log.warn(ClusterConfig.OPEN_WARNING + ", or keep it open with 'open-cluster: true'");
         }
+        if (!config.secured()
+                && self.getAddress().isLoopbackAddress()
+                && config.bindAddress().isEmpty()) {
+            log.warn("this machine has no private address, so only local backends can join the open cluster");
+        }
         log.info(
                 "load balancer ready: cluster \"{}\" at {}; {}",
                 config.name(),

@@ -141,7 +141,7 @@ public final class AdminAddress implements Feature {
         try {
             AdminSocket own = socket.orElseThrow(() -> new IOException("there is no state directory"));
             String token = own.token(fresh);
-            log.info("the admin address requires the token stored in {}", own.tokenFile());
+            log.info("the admin token is in {}", own.tokenFile());
             return token;
         } catch (IOException e) {
             log.warn(
