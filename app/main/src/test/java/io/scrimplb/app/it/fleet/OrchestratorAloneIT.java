@@ -49,7 +49,7 @@ class OrchestratorAloneIT {
         int listen = Ports.listen();
         Admin admin = new Admin(Ports.any());
         Path file = Files.writeString(directory.resolve("orchestrator.json"), """
-                {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",
+                {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d", "open-cluster": true,
                  "load-balancer-config": {"allowed-listen-ports": [%d],
                    "static-backends": [{"name": "blog", "address": ["127.0.0.1:%d"], "domains": ["blog.test"],
                                         "listen-port": %d, "health": {"path": "/"}}],
