@@ -153,7 +153,7 @@ class RemoveUserTest {
         put("config/applications/site", "'password': ['anna:HASH', 'bob:HASH', 'eve:HASH'], 'replace': 'password'");
         balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "announcements/site", "");
 
-        assertThat(balancer.refusal("remove-user", "bob")).contains("could not be checked: site");
+        assertThat(balancer.command("remove-user", "bob")).contains("not checked", "site");
         put("announcements/site", site() + ", " + BOTH);
 
         assertThat(balancer.status("bob:secret")).isEqualTo(401);

@@ -79,9 +79,9 @@ public final class RemoveUserCommand {
         result.stillNamed().forEach(place -> context.out().println("still named by " + place + "; edit that too"));
         remaining.addAll(result.failures());
         if (!result.unchecked().isEmpty()) {
-            remaining.add("these protected applications are away and could not be checked: "
-                    + String.join(", ", result.unchecked())
-                    + ". Run this again when they are back; 'scrimp reopen' forgets those that are gone for good");
+            context.out()
+                    .println("not checked, because they are away or removed: " + String.join(", ", result.unchecked())
+                            + ". If one of them returns, run this again");
         }
         if (!result.stillAdmitted().isEmpty()) {
             remaining.add(

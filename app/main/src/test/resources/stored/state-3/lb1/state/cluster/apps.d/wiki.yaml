@@ -1,3 +1,3 @@
 files: /proc/self/cwd/www/wiki
 domains: wiki.example.com
-password: "anna:$2b$10$tpXqR7uWp/P7Rt0kiENuse4fdCj.I1pZLiMJAQ7Ui74tqX6QrPZW."
+password: "anna:$2b$10$t7V6Zga8zqym/ZLTlUCtAuy13aenpRO0x7rCkbAb267OSc5mvTqOe"
