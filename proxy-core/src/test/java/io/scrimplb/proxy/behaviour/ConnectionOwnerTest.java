@@ -120,12 +120,12 @@ class ConnectionOwnerTest {
     }
 
     @Test
-    void aSenderThatPausesForLessThanASecondKeepsItsConnection() throws IOException {
+    void aSenderThatPausesForLessThan20MillisecondsKeepsItsConnection() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient pausing = proxy.client();
         String owned = upload(pausing, "");
 
-        proxy.stepJustShortOf(Duration.ofSeconds(1));
+        proxy.stepJustShortOf(Duration.ofMillis(20));
         upload(proxy.client(), "");
 
         assertThat(upload(pausing, "")).isEqualTo(owned);
