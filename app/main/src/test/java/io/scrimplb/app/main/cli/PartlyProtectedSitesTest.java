@@ -180,8 +180,9 @@ class PartlyProtectedSitesTest {
         assertThat(stranger("/", "/admin")).containsExactly(200, 401);
 
         announce(ANNA);
-        assertThat(stranger("/", "/admin")).isSubsetOf(401, 503);
-        assertThat(get("status")).contains("two-passwords");
+        assertThat(stranger("/", "/admin")).containsOnly(401);
+        assertThat(balancer.status("/", "bob:secret")).isEqualTo(200);
+        assertThat(balancer.status("/", "anna:secret")).isEqualTo(401);
 
         balancer.command("add", "site", "--unset", "password");
         assertThat(balancer.status("/admin", "anna:secret")).isEqualTo(200);
