@@ -75,6 +75,9 @@ public final class CertificateRegistry {
     private Set<String> routedHosts = Set.of();
 
     private @Nullable CertificateSpec selfSigned;
+    /** Whether sites have needed it. Otherwise, it is only shown to clients that name no site. */
+    private boolean selfSignedServesSites;
+
     private @Nullable Consumer<TlsMaterial> listener;
 
     public CertificateRegistry(Clock clock) {
@@ -165,7 +168,7 @@ public final class CertificateRegistry {
                 working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
                 localRootPublished,
                 challenges,
-                this::selfSigned);
+                ordered.isEmpty() ? this::selfSignedForSites : this::selfSigned);
     }
 
     private boolean isFromFile(CertificateSpec certificate) {
@@ -206,8 +209,8 @@ public final class CertificateRegistry {
                 }
             }
         });
-        if (selfSigned != null && served.isEmpty() && shownLocal.isEmpty()) {
-            shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
+        if (selfSignedServesSites && served.isEmpty() && shownLocal.isEmpty()) {
+            shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned()), now));
         }
         return shown;
     }
@@ -348,6 +351,11 @@ public final class CertificateRegistry {
                 .map(CertificateEntry::certificate)
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    private synchronized CertificateSpec selfSignedForSites() {
+        selfSignedServesSites = true;
+        return selfSigned();
     }
 
     private synchronized CertificateSpec selfSigned() {

@@ -257,6 +257,16 @@ class CertificateRegistryTest {
     }
 
     @Test
+    void theDefaultBesideARemovedCertificateIsNotInTheStatus() {
+        registry.replace(CertificateSource.UPLOADED, List.of(CertificateEntry.of(certificate("a.test"))));
+        assertThat(registry.material().fallback().get()).isNotNull();
+
+        registry.replace(CertificateSource.UPLOADED, List.of());
+
+        assertThat(registry.status()).isEmpty();
+    }
+
+    @Test
     void noTextContainsAKey() {
         CertificateSpec made = registry.material().fallback().get();
         assertThat(CertificateEntry.of(made).toString() + registry.material())
