@@ -26,6 +26,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Upgrades a database of every schema version. Nothing in these samples expires. */
 @Tag(Part.PROGRAMS)
 class StoredDatabaseIT {
+    /** The samples up to this schema do not say on which machine their loopback address was saved. */
+    private static final int LAST_WITH_UNMARKED_LOOPBACK = 4;
+
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -51,11 +54,20 @@ class StoredDatabaseIT {
         assertThat(database.psql("scrimp", "SELECT max(version) FROM scrimp.migrations"))
                 .isEqualTo("" + Migrations.LATEST);
 
-        Scrimp balancer = rig.scrimp("lb", "-c", file)
-                .property(ListenDefaults.HTTP_PORT_PROPERTY, client.httpPort())
-                .start();
-        new Admin(client.adminPort()).awaitStarted(balancer);
+        Scrimp added = start(file, client);
         sample.awaitAnswers(client);
+        if (sample.version() <= LAST_WITH_UNMARKED_LOOPBACK) {
+            Waiting.until(
+                    "a load balancer with an empty disk does not take a loopback address for its own",
+                    () -> client.get("problems").findValuesAsText("code").contains("shared-address-local"));
+            added.term();
+            assertThat(added.awaitExit()).as(added::report).isZero();
+
+            // With its copy of the database, it now looks like a load balancer that was present at the upgrade.
+            Files.writeString(state().resolve("format"), "2\n");
+            start(file, client);
+            sample.awaitAnswers(client);
+        }
         sample.awaitVisits(client);
         sample.awaitNoNewProblem(client);
 
@@ -68,6 +80,19 @@ class StoredDatabaseIT {
                                 .at("/revisions/0/number")
                                 .asInt()
                         == 2);
+    }
+
+    private Path state() {
+        return directory.resolve("state");
+    }
+
+    private Scrimp start(String file, BalancerClient client) throws Exception {
+        Scrimp balancer = rig.scrimp("lb", "-c", file)
+                .environment("STATE_DIRECTORY", state().toString())
+                .property(ListenDefaults.HTTP_PORT_PROPERTY, client.httpPort())
+                .start();
+        new Admin(client.adminPort()).awaitStarted(balancer);
+        return balancer;
     }
 
     private Path writeConfiguration(PostgresServer database, BalancerClient client) throws IOException {
