@@ -21,7 +21,10 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed, so that two builds of one commit give the same bytes. -->
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
+    <!-- The package and the image are built and run with the Java and Maven of Debian 12. The profile "lint" needs newer ones. -->
     <maven.compiler.release>17</maven.compiler.release>
+    <scrimp.required.java>17</scrimp.required.java>
+    <scrimp.required.maven>3.8</scrimp.required.maven>
 
     <netty.version>4.2.22.Final</netty.version>
     <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
@@ -42,23 +45,23 @@
     <jose4j.version>0.9.7</jose4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <commons-codec.version>1.23.0</commons-codec.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <graalvm.version>25.0.4</graalvm.version>
     <s3proxy.version>4.4.0</s3proxy.version>
     <!-- CVE-2026-22028 affects 10.26.5 to 10.28.1. Move to 10.28.2 or later once it is available as a WebJar. -->
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
-    <axe-core.version>4.11.1</axe-core.version>
-    <selenium.version>4.53.0</selenium.version>
+    <axe-core.version>4.14.1</axe-core.version>
+    <selenium.version>4.55.0</selenium.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jmh.version>1.37</jmh.version>
     <grpc.version>1.84.0</grpc.version>
-    <error-prone.version>2.42.0</error-prone.version>
+    <error-prone.version>2.54.0</error-prone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <!-- Arguments for the compiler, which refuses an empty one. The profile "lint" turns Error Prone and NullAway on. -->
     <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
@@ -148,7 +151,7 @@
       <dependency>
         <groupId>jakarta.servlet</groupId>
         <artifactId>jakarta.servlet-api</artifactId>
-        <version>6.0.0</version>
+        <version>6.1.0</version>
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>
@@ -487,7 +490,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Java then resolves names without the name server of the machine, which may be silent. -->
             <argLine>${scrimp.test.jvm} -Djdk.net.hosts.file=/etc/hosts</argLine>
@@ -503,7 +506,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -517,7 +520,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -529,12 +532,12 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -551,10 +554,10 @@
               <rules>
                 <dependencyConvergence/>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[${scrimp.required.java},)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[${scrimp.required.maven},)</version>
                 </requireMavenVersion>
                 <requirePluginVersions/>
               </rules>
@@ -639,6 +642,8 @@
       <!-- Compiles the main code with Error Prone and NullAway. -->
       <id>lint</id>
       <properties>
+        <scrimp.required.java>25</scrimp.required.java>
+        <scrimp.required.maven>3.10</scrimp.required.maven>
         <scrimp.error-prone.checks>-XepDisableAllWarnings</scrimp.error-prone.checks>
         <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
       </properties>

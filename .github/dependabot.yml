@@ -12,10 +12,6 @@ updates:
         # An update of JGroups may change what members send each other; see JGroupsFormatTest.
         exclude-patterns: ["io.netty:*", "org.jgroups:*"]
         update-types: [minor, patch]
-    ignore:
-      # Later versions do not run on JDK 17.
-      - dependency-name: com.google.errorprone:error_prone_core
-        versions: ["[2.43,)"]
 
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/debian, /.github/actions/native]

@@ -214,7 +214,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -280,7 +280,7 @@
       <!-- Coverage-guided fuzzing on demand; see app/docs/development/testing.md. The targets need no class of the fuzzer's. -->
       <id>fuzz</id>
       <properties>
-        <jazzer.version>0.28.0</jazzer.version>
+        <jazzer.version>0.30.0</jazzer.version>
         <fuzz.targets>all</fuzz.targets>
         <fuzz.seconds>120</fuzz.seconds>
       </properties>

@@ -12,7 +12,7 @@ runs:
     # Debian 12 has no micromamba and no JDK 25, and its Node.js is too old. The container gets them from here.
     - uses: actions/setup-node@v5
       with:
-        node-version: "22"
+        node-version: "26"
     # Pinned, because it also runs beside the files of a release.
     - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       with:

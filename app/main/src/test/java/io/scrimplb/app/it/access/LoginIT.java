@@ -72,7 +72,7 @@ class LoginIT {
                 "node",
                 "nodejs",
                 directory,
-                Map.of("NODE_PATH", tool("oidc-provider-9.16.1/node_modules").toString()),
+                Map.of("NODE_PATH", tool("oidc-provider-9.17.0/node_modules").toString()),
                 Path.of("main/src/test/oidc/provider.mjs").toAbsolutePath().toString(),
                 "" + providerPort,
                 CLIENT_SECRET,
