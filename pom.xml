@@ -433,6 +433,7 @@
   </dependencies>
 
   <build>
+    <!-- Later releases of Enforcer, Surefire, Failsafe, Exec and the source plugin need Maven 3.9, which Debian 12 lacks. -->
     <pluginManagement>
       <plugins>
         <plugin>
@@ -490,7 +491,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.6.1</version>
           <configuration>
             <!-- Java then resolves names without the name server of the machine, which may be silent. -->
             <argLine>${scrimp.test.jvm} -Djdk.net.hosts.file=/etc/hosts</argLine>
@@ -506,7 +507,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.6.1</version>
           <configuration>
             <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -520,7 +521,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.6.4</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -532,7 +533,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.8.0</version>
+          <version>3.7.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
