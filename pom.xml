@@ -73,7 +73,7 @@
       leaked one was last used, set targetRecords to 4; that takes a fifth more time. To see where a buffer was released that is
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
-    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
+    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -Dsun.misc.unsafe.memory.access=allow -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
     <!-- The time limit for all integration tests of a process together; 0 for none. -->
     <scrimp.it.seconds>3600</scrimp.it.seconds>
     <!-- Few per core, because each integration test starts several processes. .ci/full takes one, because it measures time. -->

@@ -277,6 +277,9 @@ public record MemoryPlan(
                 // After 15 reflective calls to a constructor or method, Java 17 generates a class to speed up further
                 // calls. Turn that off to save memory.
                 "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
+                // Without this, Netty avoids Unsafe on Java 25, and then creates six times as much garbage for a
+                // request.
+                "-Dsun.misc.unsafe.memory.access=allow",
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);
         if (heapBytes < LARGE_HEAP_BYTES && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
