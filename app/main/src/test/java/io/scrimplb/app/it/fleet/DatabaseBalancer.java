@@ -11,6 +11,7 @@ import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.platform.admin.Operator;
 import java.io.IOException;
+import java.lang.module.ModuleFinder;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -103,7 +104,8 @@ final class DatabaseBalancer {
     Scrimp storeCommand(String arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(("config store " + arguments).split(" ", -1)));
         List<String> modules = Files.readAllLines(Path.of("dist/docker/java-modules")).stream()
-                .filter(line -> !line.startsWith("#"))
+                // As in app/dist/build, because the list has modules that only some versions of Java have.
+                .filter(line -> ModuleFinder.ofSystem().find(line).isPresent())
                 .toList();
         words.addAll(List.of("-c", file()));
         return rig.scrimp(words.toArray(String[]::new))

@@ -53,7 +53,7 @@ class PostgresScaleIT {
                 .contains("localhost could not be verified");
         balancer.store().put("url", "jdbc:postgresql://127.0.0.1" + rest);
         assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
-                .containsExactly("the tables are now at version 3, and scrimp may use them");
+                .containsExactly("the tables are now at version 4, and scrimp may use them");
         List<Integer> endpoints = List.of(
                 rig.closing(TestEndpoint.named("0")).port(),
                 rig.closing(TestEndpoint.named("1")).port());
@@ -61,9 +61,10 @@ class PostgresScaleIT {
         database.psql(
                 "scrimp_owner",
                 ("INSERT INTO scrimp.documents SELECT 'static-backends', 'app' || i, jsonb_build_object('listen-port', %d,"
-                                + " 'domains', ARRAY['app' || i || '.test'], 'address', ARRAY['127.0.0.1:%d'])"
+                                + " 'domains', ARRAY['app' || i || '.test'], 'address', ARRAY['127.0.0.1:%d'],"
+                                + " 'local-to', jsonb_build_object('127.0.0.1:%d', 'each', '127.0.0.1:%d', 'each'))"
                                 + " FROM generate_series(1, %d) i")
-                        .formatted(listen, endpoints.get(0), APPLICATIONS));
+                        .formatted(listen, endpoints.get(0), endpoints.get(0), endpoints.get(1), APPLICATIONS));
         Figures.tell("inserting " + APPLICATIONS + " applications", Figures.since(start));
 
         String last = "app" + (APPLICATIONS - 1) + ".test";
