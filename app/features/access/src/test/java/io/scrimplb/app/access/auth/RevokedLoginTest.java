@@ -82,8 +82,7 @@ final class RevokedLoginTest {
     }
 
     private void assertStreams(int expected) {
-
-        // A loop runs its timers in their order, so its next sweep comes before this one.
+        // A loop runs its timers in their order, so its next sweep begins before this one.
         List<CompletableFuture<Boolean>> sweeps = new CopyOnWriteArrayList<>();
         for (Executor thread : site.proxy().threads()) {
             CompletableFuture<Boolean> swept = new CompletableFuture<>();
@@ -92,7 +91,8 @@ final class RevokedLoginTest {
             sweeps.add(swept);
         }
         sweeps.forEach(CompletableFuture::join);
-        assertThat(site.proxy().activeExchanges()).isEqualTo(expected);
+        // A sweep first lets the loop read, so on a busy machine it may not have ended the streams yet.
+        await().untilAsserted(() -> assertThat(site.proxy().activeExchanges()).isEqualTo(expected));
     }
 
     @Test
