@@ -20,7 +20,7 @@ public enum AccessProblem implements ProblemCode {
     LIST_OUTDATED(warning(
             "list",
             "The address list {name} cannot be updated",
-            "{reason}. A file in 'allow' admits only the addresses that can still be read in it. For a host name or a file in 'deny', the previous addresses stay in use.",
+            "{reason}. In 'allow', it admits only the addresses that can still be read or resolved. In 'deny', the previous addresses stay in use.",
             "Correct the file or the DNS record.")),
     LIST_LIMIT_REACHED(error(
             "application",

@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held.
  *
- * <p>A faulty file protects more, never less. An allow list admits only the networks that can be read in the file
- * now, and a deny list refuses these as well as its last good contents.
+ * <p>A faulty file or name protects more, never less. An allow list admits only the networks that can be read or
+ * resolved now, and a deny list refuses these as well as its last good contents.
  */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -385,31 +385,31 @@ public final class ExternalLists implements AutoCloseable {
     }
 
     /**
-     * The networks that can be read in a file now. One that has never been valid may be no list at all, so it has none.
+     * The networks that a file or host name has now. A file that has never been valid may be no list at all, so it has none.
      *
-     * @param ifUnreadable what holds while the file cannot be read; null for "not known"
+     * @param ifUnreadable what holds while the list cannot be read; null for "not known"
      */
-    private record PresentFile(WatchedList file, @Nullable NetworkSet ifUnreadable)
-            implements AllowFilter.ExternalList {
+    private record PresentNetworks(
+            WatchedList list, @Nullable NetworkSet ifUnreadable) implements AllowFilter.ExternalList {
         @Override
         public @Nullable NetworkSet networks() {
-            NetworkSet present = file.networks() == null ? null : file.listed;
+            NetworkSet present = list.networks() == null ? null : list.listed;
             return present == null ? ifUnreadable : present;
         }
 
         @Override
         public boolean isAwaited() {
-            return file.isAwaited();
+            return list.isAwaited();
         }
 
         @Override
         public void addWaiter(Runnable waiter) {
-            file.addWaiter(waiter);
+            list.addWaiter(waiter);
         }
 
         @Override
         public void removeWaiter(Runnable waiter) {
-            file.removeWaiter(waiter);
+            list.removeWaiter(waiter);
         }
     }
 
@@ -420,7 +420,7 @@ public final class ExternalLists implements AutoCloseable {
         /** The last good contents. */
         volatile @Nullable NetworkSet networks;
 
-        /** The networks that the file has now, or null if it cannot be read. Usually the same set as {@code networks}. */
+        /** The networks that it has now, or null if it cannot be read. Usually the same set as {@code networks}. */
         volatile @Nullable NetworkSet listed;
 
         volatile @Nullable Problem problem;
@@ -480,12 +480,9 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         Stream<AllowFilter.ExternalList> seenBy(FilterSpec filter) {
-            if (name.kind() != Kind.FILE) {
-                return Stream.of(this);
-            }
             return filter instanceof AllowSpec
-                    ? Stream.of(new PresentFile(this, null))
-                    : Stream.of(this, new PresentFile(this, NetworkSet.NONE));
+                    ? Stream.of(new PresentNetworks(this, null))
+                    : Stream.of(this, new PresentNetworks(this, NetworkSet.NONE));
         }
 
         void forget() {
@@ -521,15 +518,35 @@ public final class ExternalLists implements AutoCloseable {
             }
         }
 
-        private void resolve() throws IOException {
-            InetAddress[] answer = lookup.resolve(name.entry());
-            if (answer.length > MAX_ADDRESSES_PER_NAME) {
-                throw new ListFile.UnusableException("The host has more than " + MAX_ADDRESSES_PER_NAME + " addresses");
+        private InetAddress[] lookUp() throws IOException {
+            try {
+                InetAddress[] answer = lookup.resolve(name.entry());
+                if (answer.length > MAX_ADDRESSES_PER_NAME) {
+                    throw new ListFile.UnusableException(
+                            "The host has more than " + MAX_ADDRESSES_PER_NAME + " addresses");
+                }
+                return answer;
+            } catch (IOException e) {
+                forgetIfFailedBefore();
+                throw e;
             }
-            List<String> found =
-                    Stream.of(answer).map(InetAddress::getHostAddress).sorted().toList();
-            if (!found.equals(addresses)) {
+        }
+
+        /** One failure is no reason to lock everybody out: an editor may be replacing the file, or a packet was lost. */
+        private void forgetIfFailedBefore() {
+            if (problem != null && listed != null) {
+                publishListed(this, null);
+            }
+        }
+
+        private void resolve() throws IOException {
+            List<String> found = Stream.of(lookUp())
+                    .map(InetAddress::getHostAddress)
+                    .sorted()
+                    .toList();
+            if (listed == null || !found.equals(addresses)) {
                 NetworkSet next = NetworkSet.parse(found);
+                publishListed(this, next);
                 publish(this, next);
                 endWait(this);
                 save(next);
@@ -556,10 +573,7 @@ public final class ExternalLists implements AutoCloseable {
             try {
                 return reader.read(() -> ListFile.check(named, allowedDirs.get()));
             } catch (IOException e) {
-                // One failure is no reason to lock everybody out, because an editor may be replacing the file.
-                if (problem != null && listed != null) {
-                    publishListed(this, null);
-                }
+                forgetIfFailedBefore();
                 polled.reset();
                 stableNanos = timer.nanoTime();
                 throw e;

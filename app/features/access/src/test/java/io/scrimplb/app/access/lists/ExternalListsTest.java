@@ -285,7 +285,7 @@ class ExternalListsTest {
         dns.put("home.test", "10.0.0.1");
         bind(new AllowSpec(List.of("home.test")));
         dns.clear();
-        poll(5);
+        poll(2);
         assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
         assertThat(lists.problems()).hasSize(1);
 
@@ -293,6 +293,42 @@ class ExternalListsTest {
         poll(5);
         assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
         assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aHostNameThatKeepsFailingAdmitsNobodyUntilItResolvesAgain() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new AllowSpec(List.of("home.test", "10.0.0.3")));
+        dns.clear();
+        poll(5);
+        assertThat(admitted("10.0.0.1", "10.0.0.3")).containsExactly("10.0.0.3");
+
+        dns.put("home.test", "10.0.0.1");
+        poll(3);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aRestartDoesNotReadmitTheAddressOfADeletedHostName() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new AllowSpec(List.of("home.test")));
+        close();
+        dns.clear();
+        open();
+        bind(new AllowSpec(List.of("home.test")));
+
+        assertThat(admitted("10.0.0.1")).isEmpty();
+    }
+
+    @Test
+    void aHostNameThatKeepsFailingStaysDenied() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new DenySpec(List.of("home.test")));
+        dns.clear();
+        poll(5);
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
     }
 
     @Test
