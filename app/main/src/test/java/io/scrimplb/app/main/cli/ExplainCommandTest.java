@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
@@ -79,7 +80,7 @@ class ExplainCommandTest {
                         List.of(new ExplainResource(
                                         request -> proxy.explain(request, upstream -> upstream),
                                         () -> status,
-                                        List::of,
+                                        () -> RegistryStatus.EMPTY,
                                         text -> text)
                                 .resource()),
                         (change, author) -> {}));

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
  * @param state their health
  * @param limited whether a backend that is limited to domains or ports serves the application
  * @param accessHash the hash of the access filters that the child applies, or an empty string if it applies none
+ * @param access what the child says about those filters; empty if it is older than state format 4
  */
 public record Branch(
         List<String> path,
@@ -25,7 +26,8 @@ public record Branch(
         int weight,
         State state,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash,
+        Optional<Access> access) {
     /** The health of endpoints, from best to worst. */
     public enum State {
         FIT,
@@ -37,6 +39,13 @@ public record Branch(
         STOPPED
     }
 
+    /**
+     * The protection of an application at a child, whose filters a parent never gets.
+     *
+     * @param isPublic whether the application says {@code public: true}
+     */
+    public record Access(List<Restriction> restrictions, boolean isPublic) {}
+
     public static final int MAX_LEVELS = 16;
     public static final int MAX_NAME_CHARS = 80;
     public static final int MAX_ENDPOINTS = 1_000_000;
@@ -46,6 +55,11 @@ public record Branch(
     public static final int MAX_VERSIONS = 8;
 
     private static final Pattern NAME = Pattern.compile("[\\w.+-]{1," + MAX_NAME_CHARS + "}");
+
+    /** Creates a branch that does not describe its access filters. */
+    public Branch(List<String> path, int endpoints, int weight, State state, boolean limited, String accessHash) {
+        this(path, endpoints, weight, state, limited, accessHash, Optional.empty());
+    }
 
     public Branch {
         path = List.copyOf(path);
@@ -75,5 +89,13 @@ public record Branch(
         return accessHash.isEmpty() || NAME.matcher(accessHash).matches()
                 ? Optional.empty()
                 : Optional.of("the hash of its access filters is not valid");
+    }
+
+    /** Returns the restrictions that the child applies. */
+    public List<Restriction> restrictions() {
+        return access.map(Access::restrictions)
+                .orElseGet(() -> accessHash.isEmpty()
+                        ? List.of()
+                        : List.of(Restriction.unknown(Restriction.Layer.DEFINITION, accessHash, "")));
     }
 }

@@ -137,11 +137,26 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
 
     /** Returns the lower-case host names of the authentication service, including its sign-in page. */
     public List<String> hosts() {
+        return pages().stream().flatMap(page -> page.host().stream()).toList();
+    }
+
+    /**
+     * A place that the load balancer or a browser must reach before the user has logged in.
+     *
+     * @param host in lower case; empty if the page is on the protected domain itself
+     */
+    public record Page(Optional<String> host, String path) {}
+
+    public List<Page> pages() {
         Stream<String> urls = kind instanceof Forward forward
                 ? Stream.concat(Stream.of(forward.url().toString()), forward.signIn().stream())
                 : Stream.of(((Oidc) kind).issuer().toString());
-        return urls.flatMap(url -> HOST.matcher(url.toLowerCase(Locale.ROOT)).results())
-                .map(found -> found.group(1))
+        return urls.map(url -> new Page(
+                        HOST.matcher(url.toLowerCase(Locale.ROOT))
+                                .results()
+                                .map(found -> found.group(1))
+                                .findFirst(),
+                        url.replaceFirst("^\\w+://[^/?]*", "").replaceFirst("/?([?#].*)?$", "")))
                 .toList();
     }
 

@@ -5,6 +5,8 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
  * @param protectedBy the settings outside this source that have added access filters to the definition
  * @param consulted the settings outside this source that were present, whether or not they added anything
  * @param configMillis the time of the configuration file that holds those settings, or 0 if there is none
+ * @param attribution where its access filters come from; empty if the source has set all of them itself
  */
 public record Origin(
         Kind kind,
@@ -24,7 +27,8 @@ public record Origin(
         long timeMillis,
         @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
         @JsonInclude(NON_EMPTY) List<OuterSetting> consulted,
-        @JsonInclude(NON_DEFAULT) long configMillis) {
+        @JsonInclude(NON_DEFAULT) long configMillis,
+        Optional<Attribution> attribution) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
 
     /** The kinds of sources, in order of precedence. */
@@ -47,17 +51,26 @@ public record Origin(
         CONFIGURATION_FILE
     }
 
+    /**
+     * Says which access filters of a definition its source has not written in our own terms.
+     *
+     * @param isTraefik whether the definition was translated from Traefik's labels
+     * @param layers the layer of each such filter, by its hash
+     * @param configured the hashes of the filters whose content is in the machine's configuration
+     */
+    public record Attribution(boolean isTraefik, Map<String, Restriction.Layer> layers, List<String> configured) {}
+
     public Origin {
         protectedBy = protectedBy.stream().distinct().toList();
         consulted = consulted.stream().distinct().toList();
     }
 
     public Origin(Kind kind, String id, long timeMillis) {
-        this(kind, id, timeMillis, List.of(), List.of(), 0);
+        this(kind, id, timeMillis, List.of(), List.of(), 0, Optional.empty());
     }
 
     public Origin withConfigMillis(long millis) {
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis);
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis, attribution);
     }
 
     /** Returns a copy that has the given time wherever it refers to the configuration file. */
@@ -68,7 +81,8 @@ public record Origin(
                 id.equals(path) ? millis : timeMillis,
                 protectedBy,
                 consulted,
-                consulted.contains(OuterSetting.CONFIGURATION_FILE) ? millis : configMillis);
+                consulted.contains(OuterSetting.CONFIGURATION_FILE) ? millis : configMillis,
+                attribution);
     }
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */
@@ -82,6 +96,22 @@ public record Origin(
                                 .toList()
                         : protectedBy,
                 Stream.concat(consulted.stream(), Stream.of(setting)).toList(),
-                configMillis);
+                configMillis,
+                attribution);
+    }
+
+    public Origin withAttribution(Attribution filters) {
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, Optional.of(filters));
+    }
+
+    /** Returns the layer of the definition's filter with the given hash. */
+    public Restriction.Layer layerOf(String hash) {
+        return attribution.map(filters -> filters.layers().get(hash)).orElse(Restriction.Layer.DEFINITION);
+    }
+
+    /** Returns whether a container has the label that exempts it from {@code docker.constraint}. */
+    public boolean hasConstraintLabel() {
+        return consulted.contains(OuterSetting.DOCKER_CONSTRAINT)
+                && !protectedBy.contains(OuterSetting.DOCKER_CONSTRAINT);
     }
 }

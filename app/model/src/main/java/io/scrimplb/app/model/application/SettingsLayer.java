@@ -100,10 +100,14 @@ public record SettingsLayer(Map<String, Value> values, List<List<Filter>> entrie
 
     /** Returns the hash of each access filter. */
     public List<String> accessHashes() {
+        return accessFilters().stream().map(Filter::accessHash).toList();
+    }
+
+    /** Returns the filters that control access, in order. */
+    public List<Filter> accessFilters() {
         return entries.stream()
                 .flatMap(List::stream)
-                .map(Filter::accessHash)
-                .filter(hash -> !hash.isEmpty())
+                .filter(filter -> !filter.accessHash().isEmpty())
                 .toList();
     }
 

@@ -86,4 +86,12 @@ public sealed interface ValueOrigin {
             return "default";
         }
     }
+
+    /** Another application, whose protection applies to this one too. */
+    record Inherited(String application) implements ValueOrigin {
+        @Override
+        public String toString() {
+            return "application " + application;
+        }
+    }
 }

@@ -392,7 +392,7 @@ public final class BalancerCore {
             to.addResources(List.of(new ExplainResource(
                             request -> proxy.explain(request, this::label),
                             status::now,
-                            this::closedRoutes,
+                            () -> control.status().registry(),
                             this::label)
                     .resource()));
             to.addResources(to.afterCatchUp(new RolloutResources(rollouts).resources()));

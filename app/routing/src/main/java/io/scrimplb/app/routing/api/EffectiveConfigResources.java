@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -14,10 +16,13 @@ import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.EverydaySchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.InheritedFilter;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.io.Json;
@@ -80,6 +85,11 @@ public final class EffectiveConfigResources {
      * @param member the member or lease that offers it
      */
     public record Portable(ObjectNode keys, Origin.Kind kind, String member, String place) {}
+
+    private record AccessReply(
+            @JsonUnwrapped EverydayAccess own,
+            List<InheritedFilter> inherited,
+            @JsonProperty("public") boolean isPublic) {}
 
     /** The settings in effect. */
     public record Settings(List<Setting> values) {}
@@ -198,6 +208,9 @@ public final class EffectiveConfigResources {
         values.addAll(
                 loaded.get().config().loadBalancer().defaults().with(decided).values(defined, origin));
         loaded.get().addInheritedTimeouts(values);
+        for (InheritedFilter filter : now.inheritedBy(name)) {
+            values.add(new EffectiveValue("inherited", filter.summary(), new ValueOrigin.Inherited(filter.from())));
+        }
         addMaintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {
             addEndpoint(name, endpoint, decided, now.members(), values);
@@ -211,7 +224,13 @@ public final class EffectiveConfigResources {
             return Reply.text(404, "there is currently no application with this name");
         }
         var defaults = loaded.get().config().loadBalancer().defaults().with(shared.get());
-        return Reply.json(200, defaults.everydayAccess(definition.application()));
+        Application application = definition.application();
+        return Reply.json(
+                200,
+                new AccessReply(
+                        defaults.everydayAccess(application),
+                        known.get().inheritedBy(application.name()),
+                        SettingsSchema.saysPublic(defaults.withoutDefaults(application))));
     }
 
     private Reply portable(AdminRequest request) {

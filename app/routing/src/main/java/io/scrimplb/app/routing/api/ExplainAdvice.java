@@ -6,7 +6,8 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.platform.config.file.TimeLimitedReader;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.routing.planner.ClosedRoute;
+import io.scrimplb.app.routing.planner.InheritedFilter;
+import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.explain.Explanation;
@@ -39,20 +40,16 @@ final class ExplainAdvice {
 
     private final TimeLimitedReader lookups;
     private final Supplier<Status> status;
-    private final Supplier<List<ClosedRoute>> closedRoutes;
+    private final Supplier<RegistryStatus> registry;
     private final HostLookup lookup;
 
-    ExplainAdvice(Supplier<Status> status, Supplier<List<ClosedRoute>> closedRoutes, HostLookup lookup) {
-        this(status, closedRoutes, lookup, LOOKUP_LIMIT);
+    ExplainAdvice(Supplier<Status> status, Supplier<RegistryStatus> registry, HostLookup lookup) {
+        this(status, registry, lookup, LOOKUP_LIMIT);
     }
 
-    ExplainAdvice(
-            Supplier<Status> status,
-            Supplier<List<ClosedRoute>> closedRoutes,
-            HostLookup lookup,
-            Duration lookupLimit) {
+    ExplainAdvice(Supplier<Status> status, Supplier<RegistryStatus> registry, HostLookup lookup, Duration lookupLimit) {
         this.lookups = new TimeLimitedReader(lookupLimit, MAX_LOOKUPS);
-        this.closedRoutes = closedRoutes;
+        this.registry = registry;
         this.status = status;
         this.lookup = lookup;
     }
@@ -66,11 +63,14 @@ final class ExplainAdvice {
             similar(request.host(), now.applications()).ifPresent(advice::add);
         }
         if (explained.filters().stream().anyMatch(filter -> filter.name().equals(ClosedFilter.NAME))) {
-            closedRoutes.get().stream()
+            registry.get().closedRoutes().stream()
                     .filter(closed -> Claims.covers(closed.host(), request.host()))
                     .limit(MAX_PROBLEMS)
                     .forEach(closed -> advice.add(closed.description()));
         }
+        application
+                .flatMap(name -> InheritedFilter.describe(name, registry.get().inheritedBy(name)))
+                .ifPresent(sentence -> advice.add(sentence + "."));
         now.problems().stream()
                 .filter(problem -> application.isPresent()
                         ? problem.subject().equals(Subject.application(application.get()))

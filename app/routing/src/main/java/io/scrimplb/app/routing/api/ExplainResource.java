@@ -6,7 +6,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.routing.planner.ClosedRoute;
+import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
@@ -33,16 +33,16 @@ public final class ExplainResource {
     /**
      * @param proxy explains a request
      * @param status supplies the status of this load balancer
-     * @param closedRoutes supplies its closed routes
+     * @param registry supplies its closed routes and inherited filters
      * @param labels maps an endpoint's address to its display name
      */
     public ExplainResource(
             Function<HypotheticalRequest, Explanation> proxy,
             Supplier<Status> status,
-            Supplier<List<ClosedRoute>> closedRoutes,
+            Supplier<RegistryStatus> registry,
             UnaryOperator<String> labels) {
         this.proxy = proxy;
-        this.advice = new ExplainAdvice(status, closedRoutes, InetAddress::getAllByName);
+        this.advice = new ExplainAdvice(status, registry, InetAddress::getAllByName);
         this.labels = labels;
     }
 

@@ -7,12 +7,14 @@ import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.ClientListSpec;
@@ -110,7 +112,15 @@ final class Admission {
                 connection.orElseThrow(),
                 addresses,
                 usable(definition, addresses),
-                protections(definition)));
+                protections(definition),
+                saysPublic(application)));
+    }
+
+    private boolean saysPublic(Application application) {
+        Branch branch = application.branch();
+        return SettingsSchema.saysPublic(policy.defaults().withoutDefaults(application))
+                || (branch != null
+                        && branch.access().filter(Branch.Access::isPublic).isPresent());
     }
 
     /** A limited backend gains no rights from the credential of the child load balancer to which it is attached. */
@@ -372,7 +382,7 @@ final class Admission {
             protections.add(new Guard.Protection(
                     Guard.Layer.DEFINITION,
                     own,
-                    ProtectionText.summary(guarded.filters()),
+                    Restriction.summarize(guarded.filters()),
                     application.isContainer() && GuardRule.restrictEveryRequest(guarded.filters()),
                     definition.identity(),
                     definition.timeMillis(),
@@ -387,7 +397,7 @@ final class Admission {
             protections.add(new Guard.Protection(
                     Guard.Layer.OVERRIDE,
                     override.accessHash(),
-                    ProtectionText.summary(override.filters()),
+                    Restriction.summarize(override.filters()),
                     false,
                     name,
                     settings.policy().shared().overrideMillis(name),

@@ -2,7 +2,10 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.membership.AddressRange;
@@ -27,6 +30,7 @@ import java.util.stream.Stream;
  * @param addresses the permitted endpoint addresses
  * @param endpoints the addresses that may receive traffic. They differ only if the source is absent
  * @param protections one element if the definition has access filters, and one if its override has
+ * @param saysPublic whether the definition or its override has {@code public: true}
  */
 record Candidate(
         Definition definition,
@@ -36,7 +40,10 @@ record Candidate(
         ConnectionTerms connection,
         List<InetSocketAddress> addresses,
         List<InetSocketAddress> endpoints,
-        List<Guard.Protection> protections) {
+        List<Guard.Protection> protections,
+        boolean saysPublic) {
+    private static final int FIRST_REDIRECT_STATUS = 300;
+
     /** The one order that decides every conflict. The keys after the source only make it total. */
     static final Comparator<Candidate> ORDER = Comparator.comparing(
                     (Candidate candidate) -> candidate.source().isLimited())
@@ -130,6 +137,38 @@ record Candidate(
         return source().isAbsent() || application().branch() != null
                 ? Optional.empty()
                 : Optional.of(new SourceName(definition.identity(), source().handle()));
+    }
+
+    /** Returns the restrictions of the definition and its override that are in force, here or at a child. */
+    List<Restriction> restrictions(RegistryPolicy policy) {
+        Application application = application();
+        Branch branch = application.branch();
+        SettingsLayer own = policy.claims().defaults().withoutDefaults(application);
+        return Stream.concat(
+                        Restriction.in(own, application.paths(), application.origin()::layerOf).stream(),
+                        branch == null ? Stream.empty() : branch.restrictions().stream())
+                .toList();
+    }
+
+    Candidate withFilters(List<FilterSpec> filters) {
+        return new Candidate(
+                definition,
+                routes,
+                version,
+                settings.withFilters(filters),
+                connection,
+                addresses,
+                endpoints,
+                protections,
+                saysPublic);
+    }
+
+    /** Returns whether every request is redirected or refused, so that there is nothing to protect. */
+    boolean onlyRedirects() {
+        return settings.filters().stream().anyMatch(RespondSpec.class::isInstance)
+                && settings.filters().stream()
+                        .allMatch(filter -> !(filter.unconditional() instanceof RespondSpec answer)
+                                || answer.status() >= FIRST_REDIRECT_STATUS);
     }
 
     /** Returns whether a filter responds to the requests, in place of an endpoint. */

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -125,7 +126,7 @@ public final class DefaultsCheck {
                         source.origin(),
                         source.settings().accessHashes(),
                         Audience.of(source.settings()),
-                        ProtectionText.summary(source.settings().filters()),
+                        Restriction.summarize(source.settings().filters()),
                         source.equals(document) ? Optional.of(store) : Optional.empty(),
                         false))
                 .filter(place -> !place.hashes().isEmpty())
@@ -370,7 +371,7 @@ public final class DefaultsCheck {
     }
 
     private String remainder() {
-        String summary = ProtectionText.summary(filters);
+        String summary = Restriction.summarize(filters);
         String outcome = GuardRule.restrictEveryRequest(filters)
                 ? "All applications then have " + summary
                 : "Applications that have no other protection become public"

@@ -45,6 +45,20 @@ public record Definition(Application application, Source source, List<InetSocket
         };
     }
 
+    /** Says how to give this definition the key {@code public}, as the rest of a sentence. */
+    String publicAdvice() {
+        String command = "run 'scrimp add " + QuotedText.forShell(application.name()) + " --public' on ";
+        if (application.branch() != null) {
+            return "write 'public: true' in its definition";
+        }
+        return switch (application.origin().kind()) {
+            case DOCUMENT -> "write 'public: true' in the console, or " + command + "a load balancer";
+            case FILE -> "write 'public: true' in its file, or " + command + source.displayName();
+            case CONTAINER -> "add the label scrimp.public=true";
+            case CONFIGURATION, LEASE -> "write 'public: true' in its definition, or " + command + "a load balancer";
+        };
+    }
+
     /** Returns where to find the definition, for messages. */
     public String place() {
         String definedIn = application.options().definedIn();

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,13 @@ public record ExportedUpstream(
         boolean limited,
         Origin origin,
         String accessHash,
+        Branch.Access access,
         List<Version> versions) {
+    /** Returns a branch with this application's rights and protection. */
+    public Branch toBranch(List<String> path, int endpoints, int weight, Branch.State state) {
+        return new Branch(path, endpoints, weight, state, limited, accessHash, Optional.of(access));
+    }
+
     public String name() {
         return upstream.name();
     }

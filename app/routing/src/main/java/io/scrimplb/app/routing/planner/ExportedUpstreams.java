@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.planner;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -49,6 +50,7 @@ final class ExportedUpstreams {
                 application.isLimited(),
                 new Origin(Origin.Kind.CONFIGURATION, "tree", time),
                 accessHash(first),
+                new Branch.Access(first.restrictions(policy), application.isPublic()),
                 versions(application));
     }
 

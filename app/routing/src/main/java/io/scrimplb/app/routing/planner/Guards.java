@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
@@ -241,11 +242,18 @@ final class Guards {
      * @param application the name under which that route was served
      * @param protection the access filters and their places, in the operator's words
      */
-    record Requirement(Route route, String application, String protection) {}
+    record Requirement(Route route, String application, String protection, List<Restriction> restrictions) {}
 
     Requirement requirement(Route route) {
         Entry entry = entry(route);
-        return new Requirement(route, entry.application, ProtectionText.of(entry.protections));
+        return new Requirement(
+                route,
+                entry.application,
+                ProtectionText.of(entry.protections),
+                entry.protections.stream()
+                        .map(recorded ->
+                                Restriction.unknown(Restriction.Layer.DEFINITION, recorded.hash(), recorded.summary()))
+                        .toList());
     }
 
     /** Returns the requirement of the guard that keeps a candidate from a route, if any. */

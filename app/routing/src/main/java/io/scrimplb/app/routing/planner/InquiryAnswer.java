@@ -8,16 +8,12 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
-import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.AdminState;
-import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -263,7 +259,7 @@ public final class InquiryAnswer {
             notes.add("unless the container publishes this port already, "
                     + Installation.portAdvice(port.number(), port.udp()));
         }
-        openPathNote(own).ifPresent(notes::add);
+        notes.addAll(inheritanceNotes(name));
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
         if (plan.stateOf(own) != AdminState.ENABLED) {
             notes.add(MemberStatus.operatorDrainReminder(name, requester.machine()));
@@ -286,37 +282,37 @@ public final class InquiryAnswer {
         return new Placement(number, Placement.State.SERVED, urls, notes, localHttps);
     }
 
-    /** Points out an open path below a protected site. That is often intended, so it is not a problem of the plan. */
-    private Optional<String> openPathNote(Candidate added) {
-        if (added.onlyResponds() || ownRestrictions(added).anyMatch(AccessSpec.class::isInstance)) {
-            return Optional.empty();
+    /** Says what an application inherits, and which others inherit its protection or decline it. */
+    private List<String> inheritanceNotes(String name) {
+        List<String> notes = new ArrayList<>();
+        InheritedFilter.describe(name, plan.inherited().getOrDefault(name, List.of()))
+                .map(sentence -> plan.inheritance()
+                                .declinedBy(plan.application(name).orElseThrow())
+                                .isEmpty()
+                        ? sentence
+                        : sentence + ". To serve it without, run 'scrimp add " + QuotedText.forShell(name)
+                                + " --public'")
+                .ifPresent(notes::add);
+        List<String> heirs = new ArrayList<>();
+        List<String> open = new ArrayList<>();
+        for (ApplicationStatus status : plan.applications()) {
+            plan.application(status.name()).ifPresent(other -> {
+                List<InheritedFilter> filters = other.isPublic()
+                        ? plan.inheritance().declinedBy(other)
+                        : plan.inherited().getOrDefault(other.name(), List.of());
+                if (filters.stream().anyMatch(filter -> filter.from().equals(name))) {
+                    (other.isPublic() ? open : heirs).add(other.name());
+                }
+            });
         }
-        return added.routes().stream()
-                .flatMap(route -> plan
-                        .routes()
-                        .above(route)
-                        .filter(site -> !site.name().equals(added.name())
-                                && ownRestrictions(site.first()).anyMatch(filter -> wouldApply(filter, route)))
-                        .map(site -> route.describe() + " does not get the protection of " + site.name()
-                                + ". To protect it too, run 'scrimp add " + QuotedText.forShell(added.name())
-                                + "' with --password, --login or --allow")
-                        .stream())
-                .findFirst();
-    }
-
-    /** Returns the passwords, logins, client certificates and allow lists, except those of all applications. */
-    private Stream<FilterSpec> ownRestrictions(Candidate candidate) {
-        List<FilterSpec> defaults =
-                plan.settings().policy().claims().defaults().settings().filters();
-        return candidate.settings().filters().stream()
-                .filter(filter -> filter.unconditional() instanceof AccessSpec access && access.refusesByDefault())
-                .filter(filter -> !defaults.contains(filter));
-    }
-
-    /** Returns whether a filter would apply to some requests of a route, judging by the path prefixes of its condition. */
-    private static boolean wouldApply(FilterSpec filter, Route route) {
-        return !(filter instanceof ConditionalSpec conditional)
-                || ProtectedPaths.overlap(conditional.when().paths(), route.path());
+        if (!heirs.isEmpty()) {
+            notes.add("its protection also applies to " + Findings.listed(heirs));
+        }
+        if (!open.isEmpty()) {
+            notes.add(
+                    "its protection does not apply to " + Findings.listed(open) + ", because of 'public: true' there");
+        }
+        return notes;
     }
 
     /**

@@ -7,7 +7,6 @@ import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -15,8 +14,6 @@ import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.app.routing.rollout.SourceVersions;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
-import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
@@ -108,18 +105,21 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
                         && !rewrite.path().isEmpty());
     }
 
-    /** Returns whether one of its own filters keeps strangers from a path. A deny list does not. */
-    boolean restricts(String path, List<FilterSpec> defaults) {
-        return first.settings().filters().stream()
-                .filter(filter -> filter.protection() == FilterSpec.Protection.ACCESS
-                        && !(filter.unconditional() instanceof DenySpec)
-                        && !defaults.contains(filter))
-                .anyMatch(filter -> !(filter instanceof ConditionalSpec conditional)
-                        || ProtectedPaths.cover(conditional.when().paths(), List.of(path)));
+    /** Returns whether all running definitions say {@code public: true}, so that none speaks for another's endpoints. */
+    boolean isPublic() {
+        return first.saysPublic() && members.stream().allMatch(member -> member.saysPublic() || member.isDormant());
+    }
+
+    MergedApplication withFilters(List<FilterSpec> filters) {
+        return new MergedApplication(first.withFilters(filters), members, rollout);
     }
 
     boolean sharesServerWith(List<Candidate> others) {
         return !Collections.disjoint(servers(members), servers(others));
+    }
+
+    boolean hasEndpoints() {
+        return members.stream().anyMatch(member -> !member.endpoints().isEmpty());
     }
 
     private static Set<EndpointSpec.Server> servers(List<Candidate> members) {

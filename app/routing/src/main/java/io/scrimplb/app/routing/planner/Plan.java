@@ -47,6 +47,7 @@ public final class Plan {
     private final Admission admission;
     private final SortedMap<String, MergedApplication> applications;
     private final RouteAssignment routes;
+    private final Inheritance inheritance;
     private final List<Guard> guardChanges;
     private final Findings findings;
     private final Listeners listeners;
@@ -62,6 +63,7 @@ public final class Plan {
         this.admission = decisions.admission();
         this.applications = decisions.applications();
         this.routes = decisions.routes();
+        this.inheritance = decisions.inheritance();
         this.guardChanges = List.copyOf(guardChanges);
         this.findings = decisions.findings();
         listeners = new Listeners(settings, routes, findings);
@@ -90,10 +92,10 @@ public final class Plan {
         }
         spec = listeners.toSpec(
                 specs, name -> !settings.knowsProtection() || lacksDefaults(name) || admitsLostProxy(name));
-        routes.reportPublicPaths();
+
         statuses = describeApplications();
         problems = findings.all();
-        closedRoutes = routes.reopenable(admission.accepted());
+        closedRoutes = routes.reopenable(admission.accepted(), inheritance);
         outdated = routes.outdated(admission.accepted());
     }
 
@@ -146,6 +148,11 @@ public final class Plan {
     /** Returns the routes that answer 503 because of a guard. */
     public SortedMap<Route, ClosedRoute> closedRoutes() {
         return Collections.unmodifiableSortedMap(closedRoutes);
+    }
+
+    /** Returns the filters that applications inherit, by name. */
+    public Map<String, List<InheritedFilter>> inherited() {
+        return Collections.unmodifiableMap(inheritance.inherited());
     }
 
     public List<OutdatedDefinition> outdated() {
@@ -281,6 +288,10 @@ public final class Plan {
 
     Admission admission() {
         return admission;
+    }
+
+    Inheritance inheritance() {
+        return inheritance;
     }
 
     RouteAssignment routes() {

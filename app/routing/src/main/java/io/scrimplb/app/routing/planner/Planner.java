@@ -27,6 +27,7 @@ public final class Planner {
             Admission admission,
             SortedMap<String, MergedApplication> applications,
             RouteAssignment routes,
+            Inheritance inheritance,
             List<Guard> guardChanges,
             Findings findings) {}
 
@@ -123,7 +124,12 @@ public final class Planner {
         routes.assign(applications.values());
         routes.recordSharedServers(admission.accepted());
         routes.close(refusals);
-        return new Decisions(admission, applications, routes, guards.changes(now), findings);
+        var inheritance = new Inheritance(settings.policy(), routes, findings);
+        for (MergedApplication heir : inheritance.apply()) {
+            applications.put(heir.name(), heir);
+            routes.replace(heir);
+        }
+        return new Decisions(admission, applications, routes, inheritance, guards.changes(now), findings);
     }
 
     /**

@@ -2,14 +2,12 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
-import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.ClientListSpec;
-import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -17,30 +15,10 @@ import java.util.stream.Collectors;
 /** Describes access filters in the operator's words, without secrets. Stateless. */
 final class ProtectionText {
 
-    /** Maximum length of a summary, because each guard stores one for each of its sources. */
-    private static final int MAX_CHARS = 120;
-
     /** Maximum number of users, and of networks, that are named for one filter. The others are counted. */
     private static final int MAX_ADMITTED = 200;
 
     private ProtectionText() {}
-
-    /** Returns a summary of the access filters in a list, such as "an allow list (10.0.0.0/8) for /admin". */
-    static String summary(List<FilterSpec> filters) {
-        String text = filters.stream()
-                .filter(filter -> filter.protection() == FilterSpec.Protection.ACCESS)
-                .map(filter -> kind(filter.unconditional()) + condition(filter))
-                .distinct()
-                .collect(Collectors.joining(" and "));
-        return UntrustedText.printable(text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text);
-    }
-
-    private static String kind(FilterSpec filter) {
-        if (filter instanceof ClientListSpec list) {
-            return list.summary() + " (" + Findings.listed(list.networks()) + ")";
-        }
-        return filter instanceof AccessSpec access ? access.summary() : "a fixed refusal";
-    }
 
     /** Returns a sentence for each filter that names whom it admits. Each sentence begins with a space. */
     static String admitted(List<FilterSpec> filters) {
@@ -61,15 +39,8 @@ final class ProtectionText {
     private static String admitted(String kind, List<String> names, FilterSpec filter) {
         return names.isEmpty()
                 ? ""
-                : " " + kind + " admitted" + condition(filter) + ": " + Problem.listed(names, MAX_ADMITTED) + ".";
-    }
-
-    private static String condition(FilterSpec filter) {
-        if (!(filter instanceof ConditionalSpec conditional)) {
-            return "";
-        }
-        List<String> paths = conditional.when().paths();
-        return " for " + (paths.isEmpty() ? "some requests" : Findings.listed(paths));
+                : " " + kind + " admitted" + Restriction.describeCondition(filter) + ": "
+                        + Problem.listed(names, MAX_ADMITTED) + ".";
     }
 
     /** Describes the filters of a guard or a definition, each with the newest place that defines it. */

@@ -202,12 +202,20 @@ public enum RegistryProblem implements ProblemCode {
             "Some requests for {name} get 503",
             "The protected route {url} of {holder} is closed, and so are the requests that {name} rewrites to its paths.",
             "Define {holder} again, or run 'scrimp reopen {url}' to open the route.")),
-    PATH_PUBLIC_ON_DOMAIN(warning(
+    INHERITED_PROTECTION_UNKNOWN(notRouted(
+            "The application inherits {protection} from {holder}, which has lost it at {url}. The requests that it"
+                    + " would have met get 503.",
+            "Protect {holder} again, or give {name} protection of its own. To serve only {name} without it, {key}. To"
+                    + " give it up altogether, run 'scrimp reopen {url}'.")),
+    INHERITED_PROTECTION_AT_CHILD(notRouted(
+            "The application inherits {protection} from {holder}, but only a child load balancer has that filter. The"
+                    + " requests that it would have met get 503.",
+            "Give {name} protection of its own for them, or attach it to that child. To serve it without, {key}.")),
+    PATH_CLOSED_ON_ALL_DOMAINS(warning(
             Subject.APPLICATION,
-            "A protected path of {name} is public on another domain",
-            "{path} is public on {domains}, because {holder} protects it only on other domains of the same server.",
-            "Protect the path in {name} itself: set 'password', 'login' or 'allow', and add {path} to"
-                    + " 'protected-paths'. Or add {domains} to the 'domains' of {holder}.")),
+            "Some requests for {name} get 503",
+            "The protected route {url} of {holder} is closed, and so is {path} on all domains of {name}.",
+            "Define {holder} again, or run 'scrimp reopen {url}' to open the path.")),
     UDP_PORT_MAY_AMPLIFY(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",

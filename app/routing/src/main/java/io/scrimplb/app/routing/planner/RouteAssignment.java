@@ -8,7 +8,6 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -50,6 +49,9 @@ final class RouteAssignment {
 
     /** The routes that a guard keeps from an application, each with the definition of that application. */
     private final Map<Route, Candidate> heldBack = new HashMap<>();
+
+    /** The guarded routes that no application serves with their protection. */
+    private final SortedMap<Route, Guards.Requirement> unserved = new TreeMap<>(Route.ORDER);
 
     /** The routes that are closed because their definitions are refused. */
     private final Set<Route> invalid = new HashSet<>();
@@ -276,6 +278,9 @@ final class RouteAssignment {
                     && fallback(route)
                             .filter(covering -> guards.passToCovering(route, covering))
                             .isPresent();
+            if (!covered) {
+                unserved.put(route, guards.requirement(route));
+            }
             // A guard alone opens no port.
             if (!covered && (wanted || isOpen(ListenPort.of(route)))) {
                 close(route, Objects.requireNonNull(guarded.get(route)));
@@ -340,72 +345,29 @@ final class RouteAssignment {
         }
     }
 
-    /** Warns of each site that has a protected path on some of its domains, and serves it openly on others. */
-    void reportPublicPaths() {
-        record ProtectedPath(String site, String holder, String path) {}
-
-        Set<ProtectedPath> seen = new HashSet<>();
-        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
-        served.forEach((route, holder) -> {
-            String path = route.path();
-            if (route.kind() != Route.Kind.HTTP
-                    || path.equals("/")
-                    || !holder.first().isProtected()) {
-                return;
-            }
-            fallback(new Route(
-                            route.kind(),
-                            route.port(),
-                            route.host(),
-                            prefixes(path).get(1)))
-                    .filter(site -> !site.name().equals(holder.name())
-                            && seen.add(new ProtectedPath(site.name(), holder.name(), path))
-                            && (holder.first().onlyResponds() || site.sharesServerWith(holder.members()))
-                            && !site.restricts(path, defaults))
-                    .ifPresent(site -> reportPublicPath(site, holder, path));
-        });
-    }
-
-    private void reportPublicPath(MergedApplication site, MergedApplication holder, String path) {
-        List<String> domains = routesOf(site.name()).stream()
-                .map(own -> new Route(own.kind(), own.port(), own.host(), path))
-                .filter(route -> !closed.containsKey(route)
-                        && fallback(route)
-                                .filter(other -> other.name().equals(site.name()))
-                                .isPresent())
-                .map(Route::host)
-                .distinct()
-                .toList();
-        if (!domains.isEmpty()) {
-            findings.add(
-                    site,
-                    RegistryProblem.PATH_PUBLIC_ON_DOMAIN.about(
-                            site.name(),
-                            arg("path", path),
-                            arg("domains", Findings.listed(domains)),
-                            arg("holder", holder.name())));
-        }
-    }
-
     /** Returns the application to which the proxy would send the traffic of a route that nobody has. */
-    private Optional<MergedApplication> fallback(Route route) {
-        for (String host : covering(route.host())) {
-            for (String path : prefixes(route.path())) {
-                MergedApplication application = served.get(new Route(route.kind(), route.port(), host, path));
-                if (application != null) {
-                    return Optional.of(application);
-                }
-            }
-        }
-        return Optional.empty();
+    Optional<MergedApplication> fallback(Route route) {
+        return enclosing(route).stream()
+                .map(served::get)
+                .filter(Objects::nonNull)
+                .findFirst();
     }
 
-    /** Returns the application that would get the requests of a path if its route did not exist. */
-    Optional<MergedApplication> above(Route route) {
-        List<String> prefixes = prefixes(route.path());
-        return prefixes.size() == 1
-                ? Optional.empty()
-                : fallback(new Route(route.kind(), route.port(), route.host(), prefixes.get(1)));
+    /** Returns a route followed by all that would get its requests in its absence, in the order of the proxy. */
+    static List<Route> enclosing(Route route) {
+        List<Route> routes = new ArrayList<>();
+        for (String host : covering(route.host())) {
+            prefixes(route.path()).forEach(path -> routes.add(new Route(route.kind(), route.port(), host, path)));
+        }
+        return routes;
+    }
+
+    /** Returns the route with the last segment of its path removed, or empty if that path is {@code /}. */
+    static Optional<Route> parent(Route route) {
+        return prefixes(route.path()).stream()
+                .skip(1)
+                .findFirst()
+                .map(path -> new Route(route.kind(), route.port(), route.host(), path));
     }
 
     /** Returns the path followed by its shorter prefixes, ending with {@code /}. */
@@ -444,7 +406,7 @@ final class RouteAssignment {
      *
      * @param candidates all accepted definitions
      */
-    SortedMap<Route, ClosedRoute> reopenable(List<Candidate> candidates) {
+    SortedMap<Route, ClosedRoute> reopenable(List<Candidate> candidates, Inheritance inheritance) {
         Set<Route> idle = guards.routes().keySet();
         idle.removeIf(route -> served.containsKey(route) && served.get(route).isPresent());
         Map<Route, Candidate> claimants = new HashMap<>();
@@ -478,6 +440,7 @@ final class RouteAssignment {
                         .map(served::get)
                         .map(MergedApplication::first));
                 boolean holdsBack = waiting.isPresent()
+                        || !inheritance.closedBy(route).isEmpty()
                         || invalid.contains(route)
                         || (sharesServer(route)
                                 && rewritingBeside(route).findAny().isPresent());
@@ -488,7 +451,12 @@ final class RouteAssignment {
                                 route.host(),
                                 required.application(),
                                 required.protection(),
-                                effect(route, waiting),
+                                effect(route, waiting)
+                                        + (inheritance.closedBy(route).isEmpty()
+                                                ? ""
+                                                : " It then no longer protects "
+                                                        + Findings.listed(List.copyOf(inheritance.closedBy(route)))
+                                                        + " either."),
                                 holdsBack));
             }
         }
@@ -538,6 +506,15 @@ final class RouteAssignment {
 
     Map<Route, MergedApplication> served() {
         return served;
+    }
+
+    SortedMap<Route, Guards.Requirement> unserved() {
+        return unserved;
+    }
+
+    /** Replaces an application by a copy with other filters. */
+    void replace(MergedApplication application) {
+        routesOf(application.name()).forEach(route -> served.put(route, application));
     }
 
     SortedMap<Route, String> closed() {

@@ -275,7 +275,8 @@ public final class Registry {
                 problems,
                 List.copyOf(current.closedRoutes().values()),
                 current.definitionsInForce(),
-                current.outdated());
+                current.outdated(),
+                current.inherited());
     }
 
     /** Returns the problems to report to each member that has announced, by member ID. */
@@ -687,7 +688,8 @@ public final class Registry {
                         Definition.UNSAVED,
                         List.of(),
                         origin.consulted(),
-                        origin.configMillis()));
+                        origin.configMillis(),
+                        origin.attribution()));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);

@@ -6,6 +6,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.planner.InheritedFilter;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.OutdatedDefinition;
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
  * @param closedRoutes the routes that answer 503 because their protection is gone
  * @param definitions the definition that supplies each application's settings, keyed by application name
  * @param outdated the files and documents that are older than their guards
+ * @param inherited the filters that applications inherit, by name
  */
 public record RegistryStatus(
         List<MemberStatus> members,
@@ -37,9 +39,10 @@ public record RegistryStatus(
         List<Problem> problems,
         List<ClosedRoute> closedRoutes,
         Map<String, Definition> definitions,
-        List<OutdatedDefinition> outdated) {
+        List<OutdatedDefinition> outdated,
+        Map<String, List<InheritedFilter>> inherited) {
     public static final RegistryStatus EMPTY =
-            new RegistryStatus(List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of());
+            new RegistryStatus(List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), Map.of());
 
     public RegistryStatus {
         members = List.copyOf(members);
@@ -47,6 +50,10 @@ public record RegistryStatus(
         leases = List.copyOf(leases);
         problems = List.copyOf(problems);
         definitions = Map.copyOf(definitions);
+    }
+
+    public List<InheritedFilter> inheritedBy(String application) {
+        return inherited.getOrDefault(application, List.of());
     }
 
     /** Returns whether any application has an endpoint. */

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
@@ -55,7 +56,7 @@ final class ExplainAdviceTest {
                 Optional.empty(),
                 new Fate(Fate.Kind.ANSWERED, 404, "404", Optional.empty()),
                 List.of());
-        return new ExplainAdvice(() -> status, List::of, lookup, lookupLimit).about(request, unknown);
+        return new ExplainAdvice(() -> status, () -> RegistryStatus.EMPTY, lookup, lookupLimit).about(request, unknown);
     }
 
     @Test

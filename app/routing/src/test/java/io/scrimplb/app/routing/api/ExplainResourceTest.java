@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +36,7 @@ class ExplainResourceTest {
                         () -> {
                             throw new AssertionError("not asked");
                         },
-                        List::of,
+                        () -> RegistryStatus.EMPTY,
                         text -> text),
                 client);
 
@@ -60,7 +61,7 @@ class ExplainResourceTest {
                 () -> {
                     throw new AssertionError("not asked");
                 },
-                List::of,
+                () -> RegistryStatus.EMPTY,
                 text -> text);
         CompletableFuture<Void> pending = CompletableFuture.runAsync(() -> ask(resource, "10.0.0.7"));
         first.await();

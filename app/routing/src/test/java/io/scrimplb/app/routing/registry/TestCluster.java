@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
@@ -351,6 +352,21 @@ public final class TestCluster {
                 config.acmeEmail(),
                 lineages,
                 config.store()));
+        registry.setPolicy(policyInForce);
+    }
+
+    public void setLogins(LoginConfig... logins) {
+        RegistryPolicy.Forwarding plain = policyInForce.forwarding();
+        var forwarding = new RegistryPolicy.Forwarding(
+                plain.listenAddresses(),
+                plain.limits(),
+                plain.timeouts(),
+                List.of(),
+                List.of(),
+                List.of(logins),
+                Optional.empty());
+        policyInForce = new RegistryPolicy(
+                policyInForce.claims(), policyInForce.retention(), forwarding, Set.of(), policyInForce.shared());
         registry.setPolicy(policyInForce);
     }
 

@@ -172,7 +172,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     /** Announces an application that is down or drained. It keeps its routes at the parents, as it does here. */
     private static Application withoutEndpoint(ExportedUpstream application, Routes routes, List<String> path) {
         var none = new ExportedUpstream.Version("", List.of(), SettingsLayer.NONE, List.of());
-        var branch = new Branch(path, 1, 0, Branch.State.STOPPED, application.limited(), application.accessHash());
+        var branch = application.toBranch(path, 1, 0, Branch.State.STOPPED);
         return announced(application, none, routes, Application.NO_PORT, branch, null)
                 .at(Application.NO_PORT, NamedEndpoint.of("[down]", null));
     }
@@ -268,8 +268,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             List<String> path,
             Map<EndpointName, Fitness> unfit) {
         if (version.endpoints().isEmpty()) {
-            return Optional.of(new Branch(
-                    path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.limited(), application.accessHash()));
+            return Optional.of(application.toBranch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT));
         }
         Map<Fitness, List<ExportedUpstream.Endpoint>> byFitness = version.endpoints().stream()
                 .collect(Collectors.groupingBy(endpoint -> unfit.getOrDefault(
@@ -286,13 +285,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             endpoints += below == null ? 1 : below.endpoints();
             weight += endpoint.weight();
         }
-        return Optional.of(new Branch(
+        return Optional.of(application.toBranch(
                 path,
                 (int) Math.min(endpoints, Branch.MAX_ENDPOINTS),
                 (int) Math.min(weight, Branch.MAX_WEIGHT),
-                best.state,
-                application.limited(),
-                application.accessHash()));
+                best.state));
     }
 
     /** The routes formed by all combinations of the given domains and paths. */

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +52,9 @@ record ContainerLabels(
      * An application defined by a container's labels.
      *
      * @param settings the parsed settings, with built-in defaults applied
+     * @param ownHashes the hashes of the access filters that do not come from Traefik's labels
      */
-    record Labelled(Application config, ApplicationSettings settings) {}
+    record Labelled(Application config, ApplicationSettings settings, List<String> ownHashes) {}
 
     static final ContainerLabels NONE =
             new ContainerLabels(List.of(), List.of(), List.of(), "", false, List.of(), List.of());
@@ -182,10 +184,7 @@ record ContainerLabels(
                 .map(labels -> labels.get("port"))
                 .distinct()
                 .count();
-        boolean changesFilter = own.keySet().stream()
-                .map(FILTER_NUMBER::matcher)
-                .anyMatch(number ->
-                        number.lookingAt() && Integer.parseInt(number.group(1)) >= TraefikLabels.FIRST_FILTER);
+        boolean changesFilter = own.keySet().stream().anyMatch(ContainerLabels::isTranslatedFilter);
         return has(own, PATHS) || (has(own, PORT) && ports > 1) || changesFilter;
     }
 
@@ -263,7 +262,19 @@ record ContainerLabels(
                                                                     .iterator()
                                                                     .next() + UDP_PORT));
         }
-        return new Labelled(config, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
+        Application own = !config.options().settings().accessHashes().isEmpty()
+                        && labels.keySet().removeIf(ContainerLabels::isTranslatedFilter)
+                ? ApplicationLabels.read(container.name(), labels, sharesKeys)
+                : config;
+        return new Labelled(
+                config,
+                ApplicationDefaults.BUILT_IN.of(config).orElseThrow(),
+                own.options().settings().accessHashes());
+    }
+
+    private static boolean isTranslatedFilter(String label) {
+        Matcher number = FILTER_NUMBER.matcher(label);
+        return number.lookingAt() && Integer.parseInt(number.group(1)) >= TraefikLabels.FIRST_FILTER;
     }
 
     private static ConfigException missing(Container container, String key, String message) {

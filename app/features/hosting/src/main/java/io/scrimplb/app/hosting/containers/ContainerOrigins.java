@@ -2,14 +2,23 @@ package io.scrimplb.app.hosting.containers;
 
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Origin.OuterSetting;
+import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -43,7 +52,7 @@ public final class ContainerOrigins {
         return config;
     }
 
-    static Origin of(Container container, ContainerLabels labels, DockerConfig config) {
+    static Origin of(Application definition, Container container, ContainerLabels labels, DockerConfig config) {
         var origin = new Origin(
                 Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
         boolean isPublic =
@@ -65,10 +74,46 @@ public final class ContainerOrigins {
                     labels.routers().stream()
                             .anyMatch(router -> router.middlewares().hasMappedProtection()));
         }
+        Origin.Attribution filters = attribute(definition, labels, config, !isPublic);
+        if (filters.isTraefik() || !filters.layers().isEmpty()) {
+            origin = origin.withAttribution(filters);
+        }
         boolean dependsOnFile = config.constraint().isPresent()
                 || !config.entrypoints().isEmpty()
                 || !config.middlewares().isEmpty();
         return dependsOnFile ? origin.withConfigMillis(config.fileMillis()) : origin;
+    }
+
+    private static Origin.Attribution attribute(
+            Application definition, ContainerLabels labels, DockerConfig config, boolean isConstrained) {
+        List<SettingsLayer.Filter> ofConstraint =
+                config.constraint().map(DockerConfig.Constraint::filters).orElse(List.of());
+        List<FilterSpec> mapped = Stream.concat(
+                        config.entrypoints().values().stream(), config.middlewares().values().stream())
+                .flatMap(List::stream)
+                .flatMap(filter -> filter.specs().stream())
+                .map(FilterSpec::unconditional)
+                .toList();
+        List<String> own = labels.parsed().stream()
+                .filter(labelled -> labelled.config().name().equals(definition.name()))
+                .flatMap(labelled -> labelled.ownHashes().stream())
+                .toList();
+        Map<String, Restriction.Layer> layers = new TreeMap<>();
+        List<String> configured = new ArrayList<>();
+        for (SettingsLayer.Filter filter : definition.options().settings().accessFilters()) {
+            String hash = filter.accessHash();
+            if (!own.contains(hash)) {
+                layers.put(hash, Restriction.Layer.TRAEFIK);
+                if (mapped.contains(filter.specs().get(0).unconditional())) {
+                    configured.add(hash);
+                }
+            } else if (isConstrained
+                    && ofConstraint.stream().anyMatch(added -> added.specs().equals(filter.specs()))) {
+                layers.put(hash, Restriction.Layer.CONSTRAINT);
+                configured.add(hash);
+            }
+        }
+        return new Origin.Attribution(labels.fromTraefik(), layers, configured);
     }
 
     private static Optional<String> publicLabel(DockerConfig config) {

@@ -610,7 +610,7 @@ final class ContainerTable {
     }
 
     private Application withOrigin(Application definition, Container container, ContainerLabels labels) {
-        return definition.withOrigin(ContainerOrigins.of(container, labels, config));
+        return definition.withOrigin(ContainerOrigins.of(definition, container, labels, config));
     }
 
     /**

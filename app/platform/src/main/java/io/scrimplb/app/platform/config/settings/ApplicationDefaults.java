@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.config.settings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.PasswordConflicts;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
@@ -138,6 +139,22 @@ public final class ApplicationDefaults {
     /** Returns the filters of the application's own definition, except those that its override removes. */
     public List<FilterSpec> ownFilters(Application application) {
         return SettingsSchema.filters(own(application));
+    }
+
+    /** Returns the settings of an application's definition and its override, without those for all applications. */
+    public SettingsLayer withoutDefaults(Application application) {
+        return override(application).over(application.options().settings());
+    }
+
+    /** Returns whether the override of an application turns off the filters of a kind with {@code remove-filters}. */
+    public boolean removes(String name, Restriction.Kind kind) {
+        List<String> removed = override(name).removedFilters();
+        return switch (kind) {
+            case IDENTITY -> removed.contains(AuthSchema.AUTH.name());
+            case NETWORK -> removed.contains("allow");
+            case REFUSAL -> removed.contains(RespondSchema.RESPOND.name());
+            case UNKNOWN -> false;
+        };
     }
 
     public EverydayAccess everydayAccess(Application application) {
@@ -283,8 +300,7 @@ public final class ApplicationDefaults {
     }
 
     private SettingsLayer merged(Application application) {
-        return override(application)
-                .over(application.options().settings())
+        return withoutDefaults(application)
                 .over(ContainerDefaults.of(application))
                 .over(common);
     }

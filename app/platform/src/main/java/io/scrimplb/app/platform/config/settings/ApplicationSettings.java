@@ -56,6 +56,10 @@ public record ApplicationSettings(
         wildcards = List.copyOf(wildcards);
     }
 
+    public ApplicationSettings withFilters(List<FilterSpec> others) {
+        return new ApplicationSettings(balance, endpointPolicy, queue, others, rollout, wildcards);
+    }
+
     /** Returns whether a load balancer announces this key to its parents. */
     public static boolean isForParents(String key) {
         return !SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS).contains(key);

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.settings;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.application.Coverage;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigJson;
@@ -62,16 +63,13 @@ public final class ProtectedPaths {
     public static boolean cover(List<String> outer, List<String> inner) {
         return outer.isEmpty()
                 || (inner.isEmpty() ? List.of("/") : inner)
-                        .stream().allMatch(path -> outer.stream().anyMatch(prefix -> isBelow(path, prefix)));
+                        .stream().allMatch(path -> outer.stream().anyMatch(prefix -> Coverage.isBelow(path, prefix)));
     }
 
     /** Returns whether some request belongs both to one of the paths and to another path. */
     public static boolean overlap(List<String> paths, String other) {
-        return paths.isEmpty() || paths.stream().anyMatch(path -> isBelow(path, other) || isBelow(other, path));
-    }
-
-    private static boolean isBelow(String path, String prefix) {
-        return (path + "/").startsWith(prefix.endsWith("/") ? prefix : prefix + "/");
+        return paths.isEmpty()
+                || paths.stream().anyMatch(path -> Coverage.isBelow(path, other) || Coverage.isBelow(other, path));
     }
 
     /** Adds the condition to the entry of an everyday key. Invalid paths limit nothing. */

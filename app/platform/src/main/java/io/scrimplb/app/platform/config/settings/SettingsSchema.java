@@ -171,6 +171,12 @@ public final class SettingsSchema {
             "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
                     + " Off by default.");
 
+    public static final Key<Boolean> PUBLIC = Key.of(
+            "public",
+            ScalarTypes.BOOLEAN,
+            "Says that the application is meant to be open: it inherits no protection from the site above it, and is"
+                    + " served after you have deleted its own. The filters that it still has apply. Off by default.");
+
     static final Key<Boolean> TEMPORARY_REDIRECT = Key.of(
             "temporary-redirect",
             ScalarTypes.BOOLEAN,
@@ -196,6 +202,7 @@ public final class SettingsSchema {
 
     /** The settings other than the everyday keys, in the order of the reference page. */
     private static final List<Setting<?>> SETTINGS = List.of(
+            Setting.of(PUBLIC, Trait.NO_DEFAULT, Trait.NOT_FOR_PARENTS).withOwnKey(PUBLIC),
             Setting.of(BalanceSchema.BALANCE, BalanceSchema::policy),
             Setting.of(BalanceSchema.STICKY, Trait.NEEDS_CONNECTIONS),
             Setting.of(CookieSchema.STICKY_COOKIE, cookie -> cookie.to(CookieSpec.class), Trait.NEEDS_CONNECTIONS),
@@ -297,6 +304,11 @@ public final class SettingsSchema {
         return new SchemaReader(problems, (key, siblings) -> key.type())
                 .read(new ObjectType(true, MERGED), settings, "")
                 .orElseThrow();
+    }
+
+    /** Returns whether settings say {@code public: true}. */
+    public static boolean saysPublic(SettingsLayer settings) {
+        return isOn(settings, PUBLIC);
     }
 
     /** Returns a layer that only sets {@code compress}. */
