@@ -10,7 +10,6 @@ import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
-import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
@@ -42,6 +41,7 @@ public final class FileDefaultsTable implements Feature {
     private final String machine;
     private final ControlLoop control;
     private final Registry registry;
+    private final List<SavedState> files;
     private final Worker worker = Worker.named("file-defaults");
     private final MapStorage<FileDefaults> storage;
     private final ReplicatedTable<FileDefaults> table;
@@ -60,25 +60,24 @@ public final class FileDefaultsTable implements Feature {
         this.machine = identity.name();
         this.control = control;
         this.registry = registry;
-        SavedState file = files.file(
+        this.files = files.withCopy(
                 FILE, "after a restart, applications might be served without the filters for all applications");
-        this.storage =
-                new MapStorage<>(DEFINITION, BinaryOperator.maxBy(FileDefaults.OLDEST_FIRST), file, 2 * MAX_ENTRIES);
+        this.storage = new MapStorage<>(
+                DEFINITION, BinaryOperator.maxBy(FileDefaults.OLDEST_FIRST), this.files.get(0), 2 * MAX_ENTRIES);
         storage.keepNewest(entry -> true, FileDefaults::updatedMillis, entry -> 1, MAX_ENTRIES);
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
     }
 
     /** A restore keeps the entries that are on the disk, because the backup may lack later filters. */
     public static MergedFiles mergedOnRestore() {
-        return MergedFiles.ofTable(FILE, DEFINITION.codec().decoder()::decode);
+        return MergedFiles.ofTableWithCopy(FILE, DEFINITION.codec().decoder()::decode);
     }
 
     @Override
-    public void open(FeatureContext context) throws StartException {
-        storage.loadEveryLine(
-                entry -> true,
-                "it lists the filters for all applications, so repair it, or restore a backup. If you delete a line"
-                        + " instead, check that your configuration still has those filters");
+    public void open(FeatureContext context) {
+        if (!storage.loadWithCopy(files.get(1))) {
+            context.reportDamagedTable(() -> worker.execute(storage::rewrite));
+        }
         registry.setOwnDefaults(
                 storage.get(id).orElse(FileDefaults.none(id, machine)).withMachine(machine));
         registry.setAllDefaults(storage.values());

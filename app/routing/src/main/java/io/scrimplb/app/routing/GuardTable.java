@@ -1,38 +1,36 @@
 package io.scrimplb.app.routing;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.peers.TableDefinition;
-import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.StoredGuard;
 import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BinaryOperator;
 
 /** Saves the {@linkplain Guard guards} that the planner sets, and shares them with the other load balancers. Thread-safe. */
 public final class GuardTable implements Feature {
 
-    private static final TableDefinition<Guard> DEFINITION =
-            TableDefinition.of("guards", Guard.class, guard -> guard.route().toString());
+    private static final TableDefinition<Guard> DEFINITION = TableDefinition.of(
+            "guards",
+            Codec.of(StoredGuard.class)
+                    .map(StoredGuard::of, StoredGuard::toGuard)
+                    .lines(),
+            guard -> guard.route().toString());
 
     private static final String FILE = "guards.jsonl";
 
@@ -50,6 +48,7 @@ public final class GuardTable implements Feature {
     private final RegistryAccess control;
     private final Registry registry;
     private final Worker worker;
+    private final List<SavedState> files;
     private final MapStorage<Guard> storage;
     private final ReplicatedTable<Guard> table;
 
@@ -64,49 +63,27 @@ public final class GuardTable implements Feature {
         this.control = control;
         this.registry = registry;
         this.worker = worker;
-        SavedState file = files.file(
+        this.files = files.withCopy(
                 FILE,
                 "after a restart, the routes of a missing protected application might be served without protection");
         // The planners limit the guards. The table takes more, so that the two sides of a partition can merge.
-        this.storage = new MapStorage<>(
-                DEFINITION, BinaryOperator.maxBy(Guard.OLDEST_FIRST), file, 2 * Guard.MAX_ROUTES + Guard.MAX_ENDED);
+        this.storage =
+                new MapStorage<>(DEFINITION, Guard::merge, this.files.get(0), 2 * Guard.MAX_ROUTES + Guard.MAX_ENDED);
         storage.keepNewest(Guard::hasEnded, Guard::stampMillis, guard -> 1, Guard.MAX_ENDED);
-        storage.salvageWith(line -> salvage(line).map(List::of));
-        this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
-    }
 
-    /** Returns a guard that keeps the route of an unreadable one closed, if that route can be read. */
-    private static Optional<Guard> salvage(String line) {
-        try {
-            JsonNode saved = Json.parse(line);
-            if (saved.path("route") instanceof ObjectNode route
-                    && route.path("path").asText().startsWith("/")) {
-                // Only this kind of route has a path.
-                route.put("kind", "http");
-            }
-            return Optional.of(Guard.ofUnreadable(
-                    Json.read(saved.path("route"), Route.class),
-                    saved.path("application").asText(),
-                    saved.findValuesAsText("hash")));
-        } catch (JsonProcessingException | IllegalArgumentException noRoute) {
-            return Optional.empty();
-        }
+        this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
     }
 
     /** A restore keeps the guards that are on the disk, because the backup may lack later protection. */
     public static MergedFiles mergedOnRestore() {
-        return MergedFiles.ofTable(
-                FILE,
-                DEFINITION.codec().decoder()::decode,
-                line -> salvage(line).map(Json::text));
+        return MergedFiles.ofTableWithCopy(FILE, DEFINITION.codec().decoder()::decode);
     }
 
     @Override
-    public void open(FeatureContext context) throws StartException {
-        storage.loadEveryLine(
-                guard -> true,
-                "it lists the protected routes, so repair it, or restore a backup. If you delete a line instead, its"
-                        + " route is protected only by its present settings");
+    public void open(FeatureContext context) {
+        if (!storage.loadWithCopy(files.get(1))) {
+            context.reportDamagedTable(() -> worker.execute(storage::rewrite));
+        }
         registry.mergeGuards(storage.values());
         registry.onGuardsChanged(changes -> worker.execute(() -> {
             storage.merge(changes);

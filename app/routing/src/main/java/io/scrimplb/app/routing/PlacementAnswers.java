@@ -1,10 +1,12 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.api.OverrideCleaner;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
@@ -42,6 +44,9 @@ public final class PlacementAnswers implements MembershipEvents {
      */
     private static final int MAX_WAITING = 32;
 
+    /** Maximum number of applications that a note names. */
+    private static final int MAX_LISTED = 5;
+
     private static final String FAILED =
             "the change was not saved, because of a bug; please report the error shown in the load balancer's log";
 
@@ -51,6 +56,7 @@ public final class PlacementAnswers implements MembershipEvents {
     private final FileDefaultsTable defaults;
     private final Supplier<OverrideCleaner> overrides;
     private final Reopenings reopenings;
+    private final Damage damage;
     private final BiConsumer<String, Placement> answers;
 
     /** Learns on the control thread what a command at this load balancer is about to reopen. */
@@ -62,6 +68,17 @@ public final class PlacementAnswers implements MembershipEvents {
         void reopeningDefaults(Plan plan);
     }
 
+    /** The state of a load balancer whose saved guards are damaged beyond repair. Thread-safe. */
+    public interface Damage {
+        /** The argument of {@code scrimp reopen} that accepts the loss. */
+        String SUBJECT = "damaged";
+
+        boolean exists();
+
+        /** The future completes once the applications are served without the lost guards. */
+        CompletableFuture<?> accept();
+    }
+
     /** @param answers sends an answer to the member with the given ID; must not block */
     public PlacementAnswers(
             ControlLoop control,
@@ -69,11 +86,13 @@ public final class PlacementAnswers implements MembershipEvents {
             FileDefaultsTable defaults,
             Supplier<OverrideCleaner> overrides,
             Reopenings reopenings,
+            Damage damage,
             BiConsumer<String, Placement> answers) {
         this.overrides = overrides;
         this.guards = guards;
         this.defaults = defaults;
         this.reopenings = reopenings;
+        this.damage = damage;
         this.control = control;
         this.answers = answers;
     }
@@ -128,8 +147,9 @@ public final class PlacementAnswers implements MembershipEvents {
         if (reopens && registry.isSelf(member)) {
             reopenings.reopening(change.guards().stream().map(Guard::route).toList());
         }
-        CompletableFuture<Placement> stored =
-                reopenDefaults(registry, member, inquiry).orElseGet(() -> store(change, inquiry));
+        CompletableFuture<Placement> stored = reopenDefaults(registry, member, inquiry)
+                .or(() -> reopenDamaged(registry, member, inquiry))
+                .orElseGet(() -> store(change, inquiry));
         if (inquiry.question() == Inquiry.Question.REMOVING && clearsOverridesFor(member, registry)) {
             boolean mayEdit = !registry.isLimited(member);
             stored = stored.thenCompose(
@@ -190,6 +210,29 @@ public final class PlacementAnswers implements MembershipEvents {
             reopenings.reopeningDefaults(registry.plan());
             return defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
         });
+    }
+
+    private Optional<CompletableFuture<Placement>> reopenDamaged(Registry registry, Member member, Inquiry inquiry) {
+        if (inquiry.question() == Inquiry.Question.REMOVING
+                || !inquiry.subject().equals(Damage.SUBJECT)
+                || !registry.isSelf(member)
+                || !damage.exists()) {
+            return Optional.empty();
+        }
+        List<String> names = registry.plan().applications().stream()
+                .map(ApplicationStatus::name)
+                .filter(registry.plan()::lacksGuards)
+                .toList();
+        List<String> notes = List.of(
+                "Once reopened, all applications are served as they are defined now, even if they have lost protection."
+                        + (names.isEmpty() ? "" : " Check these first: " + Problem.listed(names, MAX_LISTED) + "."));
+        return Optional.of(
+                inquiry.question() == Inquiry.Question.CLOSED
+                        ? CompletableFuture.completedFuture(
+                                new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
+                        : damage.accept()
+                                .thenApply(done ->
+                                        new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes)));
     }
 
     private CompletableFuture<Placement> store(InquiryAnswer.GuardChange change, Inquiry inquiry) {

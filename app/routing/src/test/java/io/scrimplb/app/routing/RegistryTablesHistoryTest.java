@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.TableSimulation;
@@ -11,6 +12,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.Protection;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
@@ -76,10 +78,11 @@ final class RegistryTablesHistoryTest {
     /** Odd numbers close the contested path, and even numbers reopen it. */
     private static Guard guard(String name, int number) {
         var route = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, name + ".test", "/admin");
-        var protection = new Guard.Protection(
-                Guard.Layer.DEFINITION, "hash", "", false, "source", number, List.of(), List.of(), List.of(), 0);
-        boolean removed = name.equals("contested") && number % 2 == 0;
-        return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number, number);
+        Guard guard = Guard.of(
+                route,
+                List.of(Protection.of(
+                        Restriction.unknown(Restriction.Layer.DEFINITION, "hash", ""), name, 2L * number)));
+        return name.equals("contested") && number % 2 == 0 ? guard.reopened(0) : guard;
     }
 
     @Test

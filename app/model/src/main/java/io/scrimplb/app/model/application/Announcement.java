@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param tunnel how load balancers reach the applications
  * @param programVersion the Scrimp LB version reported by the backend; empty if unknown
  * @param launcher how the member runs; empty if unknown
+ * @param knowsPublic whether the sender knows the key {@code public}, which came with state format 4
  * @param drained the names of the drained applications. A {@link BackendCondition} reports them too, but it arrives
  *     separately, and is neither relayed nor saved
  * @param refusals one line for each definition that the receiver found invalid
@@ -30,6 +31,7 @@ public record Announcement(
         TunnelMode tunnel,
         String programVersion,
         Optional<Launcher> launcher,
+        boolean knowsPublic,
         Set<String> drained,
         List<String> refusals) {
     /** The announcement of a backend that has no applications. */
@@ -47,7 +49,17 @@ public record Announcement(
             List<Application> applications,
             boolean leaving,
             TunnelMode tunnel) {
-        this(revision, advertiseAddress, applications, leaving, tunnel, "", Optional.empty(), Set.of(), List.of());
+        this(
+                revision,
+                advertiseAddress,
+                applications,
+                leaving,
+                tunnel,
+                "",
+                Optional.empty(),
+                false,
+                Set.of(),
+                List.of());
     }
 
     public Announcement {
@@ -62,7 +74,8 @@ public record Announcement(
      * @param same this announcement's applications, possibly modified or filtered
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
-        return new Announcement(revision, address, same, leaving, mode, programVersion, launcher, drained, refusals);
+        return new Announcement(
+                revision, address, same, leaving, mode, programVersion, launcher, knowsPublic, drained, refusals);
     }
 
     /** Returns a copy with further applications appended. */
@@ -70,7 +83,16 @@ public record Announcement(
         List<Application> all =
                 Stream.concat(applications.stream(), more.stream()).toList();
         return new Announcement(
-                revision, advertiseAddress, all, leaving, tunnel, programVersion, launcher, drained, refusals);
+                revision,
+                advertiseAddress,
+                all,
+                leaving,
+                tunnel,
+                programVersion,
+                launcher,
+                knowsPublic,
+                drained,
+                refusals);
     }
 
     /** Returns a copy that says which version of the program sends it, and how that runs. */
@@ -83,6 +105,7 @@ public record Announcement(
                 tunnel,
                 version,
                 Optional.of(sender),
+                true,
                 drained,
                 refusals);
     }
@@ -90,6 +113,15 @@ public record Announcement(
     /** Returns a copy in which the named applications are drained. */
     public Announcement withDrained(Set<String> names) {
         return new Announcement(
-                revision, advertiseAddress, applications, leaving, tunnel, programVersion, launcher, names, refusals);
+                revision,
+                advertiseAddress,
+                applications,
+                leaving,
+                tunnel,
+                programVersion,
+                launcher,
+                knowsPublic,
+                names,
+                refusals);
     }
 }

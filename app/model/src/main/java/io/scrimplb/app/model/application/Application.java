@@ -244,6 +244,11 @@ public record Application(
         return with(copy -> copy.origin = origin);
     }
 
+    /** Returns a copy that tells the load balancers which protection the operator has ended. */
+    public Application withEnding(Ending ending) {
+        return withOrigin(origin.withEndings(List.of(ending)));
+    }
+
     public Application withSleep(Optional<SleepConfig> sleep) {
         return with(copy -> copy.sleep = sleep);
     }

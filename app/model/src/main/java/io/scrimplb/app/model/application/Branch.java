@@ -47,6 +47,9 @@ public record Branch(
     public record Access(List<Restriction> restrictions, boolean isPublic) {}
 
     public static final int MAX_LEVELS = 16;
+    /** More than the filters of one application can have conditions. */
+    private static final int MAX_RESTRICTIONS = 150;
+
     public static final int MAX_NAME_CHARS = 80;
     public static final int MAX_ENDPOINTS = 1_000_000;
     public static final int MAX_WEIGHT = 1_000_000_000;
@@ -86,7 +89,8 @@ public record Branch(
         if (endpoints < 1 || endpoints > MAX_ENDPOINTS || weight < 0 || weight > MAX_WEIGHT) {
             return Optional.of("its branch has an endpoint count or a weight that is out of range");
         }
-        return accessHash.isEmpty() || NAME.matcher(accessHash).matches()
+        return (accessHash.isEmpty() || NAME.matcher(accessHash).matches())
+                        && restrictions().size() <= MAX_RESTRICTIONS
                 ? Optional.empty()
                 : Optional.of("the hash of its access filters is not valid");
     }

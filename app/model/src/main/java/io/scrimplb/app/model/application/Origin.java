@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param consulted the settings outside this source that were present, whether or not they added anything
  * @param configMillis the time of the configuration file that holds those settings, or 0 if there is none
  * @param attribution where its access filters come from; empty if the source has set all of them itself
+ * @param endings the protection that the operator has ended at this source
  */
 public record Origin(
         Kind kind,
@@ -28,7 +29,8 @@ public record Origin(
         @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
         @JsonInclude(NON_EMPTY) List<OuterSetting> consulted,
         @JsonInclude(NON_DEFAULT) long configMillis,
-        Optional<Attribution> attribution) {
+        Optional<Attribution> attribution,
+        @JsonInclude(NON_EMPTY) List<Ending> endings) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
 
     /** The kinds of sources, in order of precedence. */
@@ -66,11 +68,11 @@ public record Origin(
     }
 
     public Origin(Kind kind, String id, long timeMillis) {
-        this(kind, id, timeMillis, List.of(), List.of(), 0, Optional.empty());
+        this(kind, id, timeMillis, List.of(), List.of(), 0, Optional.empty(), List.of());
     }
 
     public Origin withConfigMillis(long millis) {
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis, attribution);
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis, attribution, endings);
     }
 
     /** Returns a copy that has the given time wherever it refers to the configuration file. */
@@ -82,7 +84,8 @@ public record Origin(
                 protectedBy,
                 consulted,
                 consulted.contains(OuterSetting.CONFIGURATION_FILE) ? millis : configMillis,
-                attribution);
+                attribution,
+                endings);
     }
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */
@@ -97,11 +100,33 @@ public record Origin(
                         : protectedBy,
                 Stream.concat(consulted.stream(), Stream.of(setting)).toList(),
                 configMillis,
-                attribution);
+                attribution,
+                endings);
     }
 
     public Origin withAttribution(Attribution filters) {
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, Optional.of(filters));
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, Optional.of(filters), endings);
+    }
+
+    /** Returns a copy that records which filters a definition keeps from its entry in the configuration file. */
+    public Origin withFiltersOfFile(List<String> hashes, long fileMillis) {
+        Origin consulting = withConsulted(OuterSetting.CONFIGURATION_FILE, !hashes.isEmpty())
+                .withConfigMillis(fileMillis);
+        return hashes.isEmpty() ? consulting : consulting.withAttribution(new Attribution(false, Map.of(), hashes));
+    }
+
+    public Origin withEndings(List<Ending> given) {
+        List<Ending> all = given.stream().filter(ending -> !ending.isEmpty()).toList();
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, attribution, all);
+    }
+
+    /** Returns the time of the configuration file if that holds the filter with the given hash, or else 0. */
+    public long configMillisOf(String hash) {
+        return attribution
+                        .filter(filters -> filters.configured().contains(hash))
+                        .isPresent()
+                ? configMillis
+                : 0;
     }
 
     /** Returns the layer of the definition's filter with the given hash. */

@@ -134,6 +134,10 @@ public record Restriction(
         return " for " + (paths.isEmpty() ? "some requests" : Problem.listed(paths, MAX_LISTED));
     }
 
+    public Restriction withLayer(Layer other) {
+        return new Restriction(other, kind, hash, coverage, summary);
+    }
+
     public Restriction withCoverage(Coverage other) {
         return new Restriction(layer, kind, hash, other, summary);
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.store.ConfigStore;
@@ -69,13 +70,15 @@ final class ConfigChanges {
      * @param expected if present, the change fails unless the document's current revision has this id; see {@link
      *     Edit#expected}
      */
-    Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
+    Reply save(
+            AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected, Consent consent)
             throws StoreException {
         return saveAsItIs(
                 request,
                 key,
                 content.map(text -> rules.completed(key, text)),
                 expected,
+                consent,
                 request.parameter("strict").equals(Optional.of("true")));
     }
 
@@ -85,7 +88,12 @@ final class ConfigChanges {
      * @param strict whether to refuse a valid document with which an application could not be served
      */
     Reply saveAsItIs(
-            AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected, boolean strict)
+            AdminRequest request,
+            DocumentKey key,
+            Optional<String> content,
+            Optional<String> expected,
+            Consent consent,
+            boolean strict)
             throws StoreException {
         Edit edit = new Edit(
                 key,
@@ -93,13 +101,14 @@ final class ConfigChanges {
                 expected,
                 request.caller().author(),
                 request.parameter("comment").orElse(""));
-        Optional<String> refusal = edit.content().flatMap(text -> rules.refusal(key, text));
+        Optional<String> refusal = edit.content().flatMap(text -> rules.refusal(key, text, consent));
         if (refusal.isPresent()) {
             throw new StoreException(StoreException.Kind.INVALID, refusal.get());
         }
         if (strict) {
-            List<String> obstacles =
-                    edit.content().map(text -> rules.obstacles(key, text)).orElse(List.of());
+            List<String> obstacles = edit.content()
+                    .map(text -> rules.obstacles(key, text, consent))
+                    .orElse(List.of());
             if (!obstacles.isEmpty()) {
                 throw new StoreException(StoreException.Kind.INVALID, String.join("\n", obstacles));
             }
@@ -116,7 +125,7 @@ final class ConfigChanges {
             }
             return dryRun(before, candidate, key);
         }
-        SaveResult saved = rules.save(store, edit);
+        SaveResult saved = rules.save(store, edit, consent);
         if (!rules.awaitInForce()) {
             return Reply.text(
                     504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");

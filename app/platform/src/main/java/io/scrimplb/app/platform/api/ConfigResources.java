@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.api;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
@@ -220,14 +221,29 @@ public final class ConfigResources {
         ObjectNode content = request.parameter("format").equals(Optional.of("yaml"))
                 ? SharedConfigReader.parseYaml(key.kind(), key.name(), request.text())
                 : DocumentContent.read(request.text());
-        return changes.save(request, key, Optional.of(content.toString()), changes.expected(request, key));
+        // A PUT repeats all keys, so only a null says that the operator means to remove one.
+        ObjectNode removed = Json.object();
+        Consent.KEYS.stream()
+                .filter(name -> content.path(name).isNull())
+                .forEach(name -> removed.set(name, content.remove(name)));
+        return changes.save(
+                request,
+                key,
+                Optional.of(content.toString()),
+                changes.expected(request, key),
+                consent(request, removed));
+    }
+
+    private static Consent consent(AdminRequest request, ObjectNode named) {
+        return Consent.of(request.parameter(Consent.PARAMETER), named);
     }
 
     private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {
         if (store.current().content(key).isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
-        Reply reply = changes.save(request, key, Optional.empty(), changes.expected(request, key));
+        Reply reply = changes.save(
+                request, key, Optional.empty(), changes.expected(request, key), consent(request, Json.object()));
         if (key.kind().equals(DocumentSchema.STATIC_BACKENDS) && !request.isDryRun()) {
             var unused =
                     overrides.clearAfterRemoval(key.name(), request.caller().author());
@@ -245,7 +261,7 @@ public final class ConfigResources {
             Optional<String> basis = changes.basis(request, key, current);
             ObjectNode after = mergePatch(before, patch);
             try {
-                return changes.save(request, key, Optional.of(after.toString()), basis);
+                return changes.save(request, key, Optional.of(after.toString()), basis, consent(request, patch));
             } catch (StoreException e) {
                 if (e.kind() != StoreException.Kind.CHANGED || !repeats || tries == MAX_TRIES) {
                     throw e;
@@ -287,8 +303,9 @@ public final class ConfigResources {
 
         Optional<String> basis = changes.basis(request, key, Optional.of(document.current()));
         // Another application may have taken a route since, which somebody who merely undoes has not looked at.
+        boolean isUndo = request.parameter(REVISION).isEmpty();
         return changes.saveAsItIs(
-                request, key, content, basis, request.parameter(REVISION).isEmpty());
+                request, key, content, basis, isUndo ? Consent.REMOVED : consent(request, Json.object()), isUndo);
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.scrimplb.app.platform.config;
 
 import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
@@ -32,10 +31,8 @@ final class ConfigOrigins {
             return origin;
         }
         SettingsLayer inherited = setBy(file.file(), SettingsSchema.toLayer(application));
-        return origin.withConsulted(
-                        OuterSetting.CONFIGURATION_FILE,
-                        !inherited.accessHashes().isEmpty())
-                .withConfigMillis(ofFile(Origin.Kind.FILE, file).timeMillis());
+        return origin.withFiltersOfFile(
+                inherited.accessHashes(), ofFile(Origin.Kind.FILE, file).timeMillis());
     }
 
     /** Returns the settings for all applications, with the source of each filter. */

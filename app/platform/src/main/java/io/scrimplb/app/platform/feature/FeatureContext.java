@@ -39,6 +39,7 @@ public final class FeatureContext {
     private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
     private final Map<String, ProtectionTable> protectionTables = new ConcurrentHashMap<>();
+    private final List<Runnable> damagedTables = new CopyOnWriteArrayList<>();
     private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
     private final FailureLog eventFailures = new FailureLog("cluster events");
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
@@ -144,6 +145,20 @@ public final class FeatureContext {
          * @param millis a value of {@code Worker.millis()}
          */
         CompletableFuture<Boolean> hasSavedEntriesOf(String peer, long millis);
+    }
+
+    /**
+     * Reports that the saved entries of a protection table are damaged beyond repair.
+     *
+     * @param rewrite saves the remaining entries in place of the damaged files
+     */
+    public void reportDamagedTable(Runnable rewrite) {
+        damagedTables.add(rewrite);
+    }
+
+    /** Returns what {@link #reportDamagedTable} was given. */
+    public List<Runnable> damagedTables() {
+        return List.copyOf(damagedTables);
     }
 
     /** Registers a table without which an invited load balancer serves nothing. */

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,7 @@ public final class MapStorage<V> implements TableStorage<V> {
     private ChangeCondition<V> isMinor = (before, after) -> false;
     private final List<Budget<V>> budgets = new ArrayList<>();
     private @Nullable TableSnapshot<V> snapshot;
+    private @Nullable SavedState copy;
 
     /** The result of saving the latest change that was not minor. */
     private CompletableFuture<Optional<String>> lastSave = CompletableFuture.completedFuture(Optional.empty());
@@ -138,6 +140,36 @@ public final class MapStorage<V> implements TableStorage<V> {
         restore(file.readEveryLine(this::parse, salvage, remedy), isUsable);
     }
 
+    /**
+     * Like {@link #load()}, for a table that is saved twice. Each file supplies what the other lacks, and if that is all, both
+     * are written anew. Otherwise the damaged files stay until {@link #rewrite} or a change, so that a crash cannot hide
+     * the loss.
+     *
+     * @return false if entries may be lost
+     */
+    public boolean loadWithCopy(SavedState second) {
+        copy = second;
+        List<List<V>> first = file.readLines(this::parse);
+        List<List<V>> others = second.readLines(this::parse);
+        restore(Stream.concat(first.stream(), others.stream()).toList(), entry -> true);
+        boolean isComplete = (!file.isUnreadable() && (!first.isEmpty() || !second.isUnreadable()))
+                || (!second.isUnreadable() && !others.isEmpty());
+        if (isComplete && (!first.equals(others) || file.isUnreadable() || second.isUnreadable())) {
+            rewrite();
+        }
+        return isComplete;
+    }
+
+    /** Saves all entries, whether or not they have changed. */
+    public void rewrite() {
+        Supplier<String> text = text();
+        if (copy != null) {
+            // Both files have one worker, so the result of the last write stands for both.
+            var unused = copy.save(text);
+        }
+        lastSave = file.save(text);
+    }
+
     private List<V> parse(String line) throws IOException {
         List<V> decoded = definition.codec().decoder().decode(line);
         if (decoded.stream().anyMatch(isUnreadable)) {
@@ -202,7 +234,7 @@ public final class MapStorage<V> implements TableStorage<V> {
             if (minor) {
                 var unused = file.save(MINOR_SAVE_DELAY, text());
             } else {
-                lastSave = file.save(text());
+                rewrite();
             }
             for (Consumer<List<V>> listener : listeners) {
                 listener.accept(changed);

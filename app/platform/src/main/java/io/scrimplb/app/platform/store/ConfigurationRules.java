@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.store;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Consent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ public interface ConfigurationRules {
     }
 
     /** Returns why an operator's edit must not be saved now although it may be valid, or empty. */
-    default Optional<String> refusal(DocumentKey key, String content) {
+    default Optional<String> refusal(DocumentKey key, String content, Consent consent) {
         return Optional.empty();
     }
 
@@ -66,12 +67,12 @@ public interface ConfigurationRules {
      * Returns why this load balancer could not serve an application with a valid new document, such as an unknown login
      * or a route that is taken. May block.
      */
-    default List<String> obstacles(DocumentKey key, String content) {
+    default List<String> obstacles(DocumentKey key, String content, Consent consent) {
         return List.of();
     }
 
     /** Saves an edit that the console or a command has made at this load balancer. Blocks; see {@link ConfigStore#save}. */
-    default SaveResult save(ConfigStore store, Edit edit) throws StoreException {
+    default SaveResult save(ConfigStore store, Edit edit, Consent consent) throws StoreException {
         return store.save(edit);
     }
 

@@ -44,7 +44,8 @@ public final class StateUpgrade {
             files -> {
                 LocalAddressesToFormat3.convert(files);
                 OpenClusterToFormat3.convert(files);
-            });
+            },
+            GuardsToFormat4::convert);
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =

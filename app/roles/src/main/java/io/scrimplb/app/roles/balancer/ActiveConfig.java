@@ -5,8 +5,9 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Consent;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.LoginMismatch;
-import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -24,6 +25,7 @@ import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -48,6 +50,7 @@ import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.loss.LossPrediction;
 import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
@@ -66,6 +69,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -122,6 +126,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
 
     private volatile BiConsumer<LossReports.Settings, LossReports.Settings> editListener = (before, after) -> {};
+    private volatile BiFunction<DocumentKey, Ending, Runnable> endings = (key, ending) -> () -> {};
     private volatile boolean hasUploads;
     private volatile LoadedConfig loaded;
     private volatile Documents documents =
@@ -317,13 +322,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     private Application withFileConsulted(Application document, Application merged) {
-        boolean inherits = !merged.options()
-                .settings()
-                .accessHash()
-                .equals(document.options().settings().accessHash());
-        return merged.withOrigin(merged.origin()
-                .withConsulted(OuterSetting.CONFIGURATION_FILE, inherits)
-                .withConfigMillis(loaded.fileMillis()));
+        List<String> inherited = new ArrayList<>(merged.options().settings().accessHashes());
+        inherited.removeAll(document.options().settings().accessHashes());
+        return merged.withOrigin(merged.origin().withFiltersOfFile(inherited, loaded.fileMillis()));
     }
 
     /** Returns whether the file or the shared documents define any static backends. */
@@ -429,8 +430,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         for (var definition : known.definitions().values()) {
             Application application = definition.application();
             if (after.hasVoidReplacement(application) && !before.hasVoidReplacement(application)) {
-                return List.of("to make " + application.name() + " public, remove its protection from its labels or"
-                        + " file; to make some of its paths public, set protected-paths there");
+                return List.of(
+                        "to make " + application.name()
+                                + " public, replace its protection with scrimp.public=true in its labels, or with"
+                                + " 'public: true' in its file; to make only some of its paths public, add that and protected-paths there");
             }
             Optional<String> unreachable = after.unreachableProtectedPath(application);
             if (unreachable.isPresent() && !unreachable.equals(before.unreachableProtectedPath(application))) {
@@ -452,19 +455,56 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .toList();
     }
 
-    /** Refuses an edit that would open a restored static backend in passing. */
+    /** Refuses an edit that would open a restored static backend in passing, or that another load balancer cannot read. */
     @Override
-    public Optional<String> refusal(DocumentKey key, String content) {
+    public Optional<String> refusal(DocumentKey key, String content, Consent consent) {
+        if (DocumentContent.read(content).has(SettingsSchema.PUBLIC.name())) {
+            var obstacle = new CompletableFuture<Optional<String>>();
+            control.runAfterAnnouncements(registry -> obstacle.complete(registry.obstacleToPublic()));
+            Optional<String> found = TimeLimit.awaitOrElse(obstacle, RELOAD_LIMIT, Optional.empty());
+            if (found.isPresent()) {
+                return found;
+            }
+        }
         return control.status().registry().outdated().stream()
                 .filter(outdated -> outdated.definition().application().name().equals(key.name()))
                 .flatMap(outdated -> readAlone(key, content).staticBackends().stream()
                         .filter(outdated::isReplacedBy)
-                        .flatMap(edited -> outdated.refusalOf(edited).stream()))
+                        .flatMap(edited ->
+                                outdated
+                                        .refusalOf(edited.withEnding(endingOf(key, Optional.of(content), consent)))
+                                        .stream()))
                 .findFirst();
     }
 
+    /** Returns the protection that an edit of a document ends. Deleting an application's definition ends none. */
+    private Ending endingOf(DocumentKey key, Optional<String> content, Consent consent) {
+        boolean removesApplication = content.isEmpty() && key.kind().equals(DocumentSchema.STATIC_BACKENDS);
+        SharedConfig edited = content.map(text -> readAlone(key, text)).orElse(SharedConfig.EMPTY);
+        return (removesApplication ? Consent.NONE : consent)
+                .toEnding(settingsIn(shared(), key), settingsIn(edited, key), Definition.UNSAVED);
+    }
+
+    private static SettingsLayer settingsIn(SharedConfig shared, DocumentKey key) {
+        return switch (key.kind()) {
+            case DocumentSchema.APPLICATIONS ->
+                shared.application(key.name()).settings().layer();
+            case DocumentSchema.DEFAULTS ->
+                key.name().equals(DocumentSchema.APPLICATIONS)
+                        ? shared.defaults().layer()
+                        : SettingsLayer.NONE;
+            case DocumentSchema.STATIC_BACKENDS ->
+                shared.staticBackends().stream()
+                        .filter(backend -> backend.name().equals(key.name()))
+                        .findFirst()
+                        .map(backend -> backend.options().settings())
+                        .orElse(SettingsLayer.NONE);
+            default -> SettingsLayer.NONE;
+        };
+    }
+
     @Override
-    public List<String> obstacles(DocumentKey key, String content) {
+    public List<String> obstacles(DocumentKey key, String content, Consent consent) {
         SharedConfig edited = readAlone(key, content);
         if (key.kind().equals(DocumentSchema.APPLICATIONS)) {
             return unusableLogins(key.name(), edited);
@@ -481,7 +521,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .filter(endpoint -> !presentTargets.contains(endpoint.endpointName()))
                 .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream());
         var ofPlan = new CompletableFuture<List<String>>();
-        control.runAfterAnnouncements(registry -> ofPlan.complete(registry.obstaclesTo(endpoints.get(0))));
+        Application trial = endpoints.get(0).withEnding(endingOf(key, Optional.of(content), consent));
+        control.runAfterAnnouncements(registry -> ofPlan.complete(registry.obstaclesTo(trial)));
         return Stream.concat(ofTargets, TimeLimit.awaitOrElse(ofPlan, RELOAD_LIMIT, List.of()).stream())
                 .toList();
     }
@@ -536,16 +577,19 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     /** Announces the edit first, so that the protection that it removes causes no alert. */
     @Override
-    public SaveResult save(ConfigStore store, Edit edit) throws StoreException {
+    public SaveResult save(ConfigStore store, Edit edit, Consent consent) throws StoreException {
         SharedConfigReader.Result current = documents.read();
         Set<DocumentKey> edited = Set.of(edit.key());
         LossReports.Settings before = settingsWith(current.config(), edited, List.of());
         LossReports.Settings after = settingsWith(with(current, Map.of(edit.key(), edit.content())), edited, List.of());
         editListener.accept(before, after);
+        Ending ending = endingOf(edit.key(), edit.content(), consent);
+        Runnable undoEnding = ending.isEmpty() ? () -> {} : endings.apply(edit.key(), ending);
         try {
             return store.save(edit);
         } catch (StoreException e) {
             editListener.accept(after, before);
+            undoEnding.run();
             throw e;
         }
     }
@@ -595,6 +639,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** @param listener receives the settings before and after an edit that is about to be made; must not block */
     void onEdit(BiConsumer<LossReports.Settings, LossReports.Settings> listener) {
         editListener = listener;
+    }
+
+    /** @param ender ends protection before a document is saved, and returns the action that takes this back; may block */
+    void onEnding(BiFunction<DocumentKey, Ending, Runnable> ender) {
+        endings = ender;
     }
 
     /** Returns rules that validate documents in the same way as a running load balancer. */

@@ -40,6 +40,7 @@ import io.scrimplb.app.platform.store.credentials.CredentialProblems;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.DocumentEndings;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.LocalAddresses;
@@ -60,7 +61,6 @@ import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ClosedRoute;
-import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
@@ -309,12 +309,14 @@ public final class BalancerCore {
             ClusterMark mark) {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
+        config.onEnding(new DocumentEndings(control, guards, defaults)::end);
         var answers = new PlacementAnswers(
                 control,
                 guards,
                 defaults,
                 () -> new OverrideCleaner(store(), config),
                 losses,
+                firstCatchUp,
                 (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,
@@ -376,10 +378,8 @@ public final class BalancerCore {
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
-            var names = new SharedMachineNames(EndpointAddressRules::readInterfaces);
-            to.addListener(names);
             to.addListener(new BackendChanges(this::report));
-            to.addProblems(names::problems);
+
             to.addResources(new ConfigResources(store(), config, roster).resources());
             to.addResources(new ProcessResources(new LogLevel()).resources());
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));

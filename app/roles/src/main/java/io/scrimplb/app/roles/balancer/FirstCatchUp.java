@@ -13,6 +13,7 @@ import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
@@ -25,16 +26,20 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Keeps all routes of an invited load balancer closed until it has its cluster's {@linkplain
  * FeatureContext.ProtectionTable protection tables} on disk. Before that, it cannot know who may see an application. A file in the state directory makes the wait outlast a restart.
- * Thread-safe.
+ * A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
+ * themselves. Thread-safe.
  */
-final class FirstCatchUp implements Feature {
+final class FirstCatchUp implements Feature, PlacementAnswers.Damage {
 
     private static final String MARKER = "not-caught-up";
+    private static final String DAMAGE_MARKER = "guards-damaged";
+
     private static final String WAITING = "waiting to receive the shared settings from another load balancer";
 
     /** Two new load balancers must not catch up with each other. */
@@ -66,6 +71,9 @@ final class FirstCatchUp implements Feature {
 
     /** Whether the routes are still closed. */
     private volatile boolean waiting;
+
+    /** Whether saved guards are lost. */
+    private volatile boolean damaged;
 
     /** Whether the wait has become long enough to be reported. */
     private volatile boolean overdue;
@@ -111,16 +119,19 @@ final class FirstCatchUp implements Feature {
     public void open(FeatureContext context) throws StartException {
         Path marker = directory.path().resolve(MARKER);
         if (invited && hasNeverJoined(directory)) {
-            try {
-                directory.write(MARKER, "");
-            } catch (IOException e) {
-                throw new StartException(
-                        StartException.Kind.CONFIGURATION,
-                        marker + " cannot be written: " + IoErrorText.text(e) + "; repair the state directory");
-            }
+            write(MARKER);
         }
+        if (!context.damagedTables().isEmpty()) {
+            write(DAMAGE_MARKER);
+            context.damagedTables().forEach(Runnable::run);
+        }
+        damaged = Files.exists(directory.path().resolve(DAMAGE_MARKER));
         waiting = invited && Files.exists(marker);
-        peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting);
+        peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting && !damaged);
+        if (damaged) {
+            registry.setKnowsGuards(false);
+            context.addProblems(() -> damaged ? List.of(RoutingProblem.GUARDS_DAMAGED.about(name)) : List.of());
+        }
         if (waiting) {
             registry.setCaughtUp(false);
             context.addProblems(() -> waiting && overdue
@@ -128,7 +139,52 @@ final class FirstCatchUp implements Feature {
                     : List.of());
             context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
             worker.after(USUAL_WAIT, () -> overdue = true);
+        }
+        if (waiting || damaged) {
             worker.execute(() -> polls = worker.repeat(POLL, () -> askPeers(context)));
+        }
+    }
+
+    private void write(String marker) throws StartException {
+        try {
+            directory.write(marker, "");
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION,
+                    directory.path().resolve(marker) + " cannot be written: " + IoErrorText.text(e)
+                            + "; repair the state directory");
+        }
+    }
+
+    @Override
+    public boolean exists() {
+        return damaged;
+    }
+
+    @Override
+    public CompletableFuture<?> accept() {
+        return worker.submit(() -> {
+            endDamage();
+            return true;
+        });
+    }
+
+    private void endDamage() {
+        if (damaged) {
+            var unused = control.change(known -> known.setKnowsGuards(true));
+            damaged = false;
+            delete(DAMAGE_MARKER);
+        }
+        if (!waiting) {
+            polls.cancel();
+        }
+    }
+
+    private void delete(String marker) {
+        try {
+            directory.delete(marker);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -164,16 +220,12 @@ final class FirstCatchUp implements Feature {
 
     private void finish() {
         if (waiting) {
-            polls.cancel();
             // The received documents and guards are ahead of this change in the control thread's mailbox.
             var unused = control.change(known -> known.setCaughtUp(true));
             waiting = false;
-            try {
-                directory.delete(MARKER);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            delete(MARKER);
         }
+        endDamage();
     }
 
     @Override

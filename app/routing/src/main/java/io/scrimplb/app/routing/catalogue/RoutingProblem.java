@@ -311,13 +311,13 @@ public enum RoutingProblem implements ProblemCode {
             "The load balancer {name} answers requests with 503",
             "Access was restricted for all applications with {filters}, which is now missing, damaged or restored to an older state.{advice}",
             "Put it back, and reload or restart if it is a file or a variable. To serve without it, run"
-                    + " 'scrimp reopen defaults' on {name}. If a reload or --replace was refused, that command works only"
-                    + " after you stop and start the load balancer.")),
+                    + " 'scrimp reopen defaults' on {name}. If a reload was refused, repeat it afterwards; if --replace"
+                    + " was refused, run 'scrimp reload' first.")),
     DEFAULT_FILTERS_MISSING(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
             "The configuration file of {other} restricts access to all applications with {filters}, and this load"
-                    + " balancer has no such setting.",
+                    + " balancer has no filter of that kind.",
             "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
                     + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}."
                     + " A later change to the filters in the file of {other} closes it again.")),
@@ -335,16 +335,13 @@ public enum RoutingProblem implements ProblemCode {
             "Their access filters for all applications differ: {name} has {theirs}, and {other} has {ours}.",
             "Unless that is intended, give both the same filters and run 'scrimp reload', or move the filters to the"
                     + " document defaults/applications.")),
-    MACHINE_NAME_SHARED(warning(
-            "machine",
-            "Several machines are called {name}",
-            "The machines at {addresses} are taken for one machine, so each can remove the protection that another has"
-                    + " given to a route.",
-            "Rename all but one of them. With the package, add the line HOSTNAME=NEW to /etc/scrimplb/environment, and"
-                    + " run 'sudo systemctl try-restart scrimplb scrimplb-backend'. With Docker, add \"hostname: NEW\" to"
-                    + " the service in the Compose file, and run 'docker compose up -d'. With the jar, restart it with"
-                    + " the environment variable HOSTNAME=NEW. If the machine got its name from its invitation, let it"
-                    + " join again with the command from 'scrimp invite NEW' instead.")),
+    GUARDS_DAMAGED(error(
+            "load balancer",
+            "The load balancer {name} answers requests with 503",
+            "Both copies of its record of protected routes are damaged, so it serves only the applications that ask every"
+                    + " visitor for a password, a login or an allowed address.",
+            "Start another load balancer of the cluster, which repairs the record. Otherwise, check that your applications have"
+                    + " the protection that you want, and run 'scrimp reopen damaged' on {name}.")),
     NEVER_CAUGHT_UP(error(
             "load balancer",
             "The load balancer {name} answers every request with 503",

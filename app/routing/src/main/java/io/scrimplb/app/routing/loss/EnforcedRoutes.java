@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -96,6 +97,13 @@ final class EnforcedRoutes {
             if (last != null && target.equals(lastServed.get(route))) {
                 // An edit may be on its way, so what the operator intends is kept.
                 next.put(route, last);
+            } else if (last != null && !target.closed().isEmpty()) {
+                // Like a closed route, a closed path keeps its checks until it is served again.
+                Stream<Check> suspended = last.checks().stream()
+                        .filter(check -> !check.isKeptBy(target.checks()) && check.isKeptBy(withClosed(target)));
+                List<Check> checks =
+                        Stream.concat(target.checks().stream(), suspended).toList();
+                next.put(route, new Entry(route, target.application(), checks, last.intended()));
             } else if (!target.checks().isEmpty() || former.containsKey(target.application())) {
                 next.put(route, new Entry(route, target));
             }
@@ -125,7 +133,7 @@ final class EnforcedRoutes {
         if (scope == null || target.checks().containsAll(last.checks())) {
             return Optional.empty();
         }
-        List<Check> own = within(scope, target.checks());
+        List<Check> own = within(scope, withClosed(target));
         List<Check> present =
                 Stream.concat(own.stream(), routes.checksBelow(route)).toList();
         List<Check> lost = within(scope, last.checks()).stream()
@@ -139,6 +147,24 @@ final class EnforcedRoutes {
         boolean open = !areCovered(lost, present);
         boolean unexpected = open && !areCovered(within(scope, last.expected()), present);
         return Optional.of(new Loss(route, target.application(), kinds, partly, open, unexpected));
+    }
+
+    private static List<Check> withClosed(Target target) {
+        return Stream.concat(target.checks().stream(), target.closed().stream()).toList();
+    }
+
+    /** Returns the served routes of some applications that have a check which they did not have when they were last served. */
+    Map<String, List<Route>> gains(ServedRoutes routes, Set<String> applications) {
+        Map<String, List<Route>> gained = new TreeMap<>();
+        routes.served().forEach((route, target) -> {
+            Entry last = entries.get(route);
+            if (applications.contains(target.application())
+                    && !(last == null ? List.<Check>of() : last.checks()).containsAll(target.checks())) {
+                gained.computeIfAbsent(target.application(), name -> new ArrayList<>())
+                        .add(route);
+            }
+        });
+        return gained;
     }
 
     private static List<Check> within(Scope scope, List<Check> checks) {

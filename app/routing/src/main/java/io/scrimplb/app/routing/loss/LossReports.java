@@ -8,6 +8,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
@@ -18,6 +19,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Entry;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Loss;
 import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.planner.InheritedFilter;
 import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.FailureLog;
@@ -37,6 +39,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -95,6 +98,11 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     private final Clock clock;
     private final FailureLog failures = new FailureLog("comparing the protection of routes");
     private EnforcedRoutes enforced = new EnforcedRoutes(List.of());
+    private Map<String, List<InheritedFilter>> inherited = Map.of();
+
+    /** The applications that a closed route keeps closed, by its host and path. */
+    private Map<String, Set<String>> closedHeirs = Map.of();
+
     private Saved saved = new Saved(List.of(), List.of());
 
     /** The oldest first. */
@@ -125,7 +133,9 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     public void served(Plan plan) {
         failures.run(() -> {
             Map<String, Definition> definitions = plan.definitionsInForce();
-            enforced.update(new ServedRoutes(plan)).stream()
+            var routes = new ServedRoutes(plan);
+            reportInheritance(plan, routes);
+            enforced.update(routes).stream()
                     .collect(Collectors.groupingBy(Loss::application, TreeMap::new, Collectors.toList()))
                     .forEach((application, losses) ->
                             report(Objects.requireNonNull(definitions.get(application)), losses));
@@ -133,24 +143,80 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
         });
     }
 
+    private void reportInheritance(Plan plan, ServedRoutes routes) {
+        Map<String, List<InheritedFilter>> before = inherited;
+        inherited = Map.copyOf(plan.inherited());
+        closedHeirs = plan.closedHeirs();
+        Set<String> heirs = inherited.keySet().stream()
+                .filter(name -> !Objects.equals(inherited.get(name), before.get(name)))
+                .collect(Collectors.toSet());
+        enforced.gains(routes, heirs)
+                .forEach((name, gained) -> InheritedFilter.describe(name, inherited.getOrDefault(name, List.of()))
+                        .ifPresent(sentence -> {
+                            String text = sentence + ", at "
+                                    + Problem.listed(
+                                            gained.stream().map(Route::describe).toList(), MAX_LISTED)
+                                    + ". If it should be open, give it 'public: true'.";
+                            log.info("{}", text);
+                            events.accept(ClusterEvent.info(
+                                    "protection-inherited", ClusterEvent.Target.ofApplication(name), text));
+                        }));
+    }
+
     /** Notes an edit that the console or a command is about to make, so that what it removes causes no alert. */
     public void editing(Settings before, Settings after, Map<String, Definition> inForce) {
-        enforced.recordEdit(checksIn(before, inForce), checksIn(after, inForce));
+        enforced.recordEdit(
+                withInherited(checksIn(before, inForce), before, inForce),
+                withInherited(checksIn(after, inForce), after, inForce));
         save();
     }
 
     @Override
     public void reopening(Collection<Route> routes) {
         enforced.recordReopening(routes);
+        // What lies below a reopened route opens with it.
+        enforced.recordReopening(enforced.entries().stream()
+                .filter(entry -> routes.stream()
+                        .anyMatch(route -> closedHeirs
+                                .getOrDefault(route.host() + route.path(), Set.of())
+                                .contains(entry.application())))
+                .map(Entry::route)
+                .toList());
         save();
     }
 
     @Override
     public void reopeningDefaults(Plan plan) {
         reopening(enforced.entries().stream()
-                .filter(entry -> plan.lacksDefaults(entry.application()))
+                .filter(entry ->
+                        plan.missingDefaults(entry.application()).findAny().isPresent())
                 .map(Entry::route)
                 .toList());
+    }
+
+    /** An edit of a site also changes what lies below it, and so does the key {@code public}. */
+    private Function<String, List<Check>> withInherited(
+            Function<String, List<Check>> own, Settings settings, Map<String, Definition> inForce) {
+        return name -> {
+            List<InheritedFilter> filters = inherited.getOrDefault(name, List.of());
+            boolean inherits = !filters.isEmpty()
+                    && Optional.ofNullable(definitionsIn(settings, inForce).get(name))
+                            .map(settings.defaults()::withoutDefaults)
+                            .filter(SettingsSchema::saysPublic)
+                            .isEmpty();
+            Stream<String> others = inherits ? filters.stream().map(InheritedFilter::from) : Stream.empty();
+            return Stream.concat(Stream.of(name), others)
+                    .distinct()
+                    .flatMap(each -> own.apply(each).stream())
+                    .toList();
+        };
+    }
+
+    private static Map<String, Application> definitionsIn(Settings settings, Map<String, Definition> inForce) {
+        Map<String, Application> definitions = new HashMap<>();
+        inForce.forEach((name, definition) -> definitions.put(name, definition.application()));
+        settings.definitions().forEach(application -> definitions.put(application.name(), application));
+        return definitions;
     }
 
     private static Function<String, List<Check>> checksIn(Settings settings, Map<String, Definition> inForce) {
@@ -160,9 +226,7 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     }
 
     static Function<String, List<FilterSpec>> filtersIn(Settings settings, Map<String, Definition> inForce) {
-        Map<String, Application> definitions = new HashMap<>();
-        inForce.forEach((name, definition) -> definitions.put(name, definition.application()));
-        settings.definitions().forEach(application -> definitions.put(application.name(), application));
+        Map<String, Application> definitions = definitionsIn(settings, inForce);
         ApplicationDefaults defaults = settings.defaults();
         return name -> Optional.ofNullable(definitions.get(name))
                 .flatMap(defaults::of)

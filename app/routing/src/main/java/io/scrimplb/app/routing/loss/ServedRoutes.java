@@ -5,10 +5,12 @@ import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.ClosedFilter;
+import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
@@ -27,8 +29,12 @@ import java.util.stream.Stream;
  */
 final class ServedRoutes {
 
-    /** The application that gets a route's requests. */
-    record Target(String application, List<Check> checks) {}
+    /**
+     * The application that gets a route's requests.
+     *
+     * @param closed the requests that get 503 because their protection is missing, as refusals
+     */
+    record Target(String application, List<Check> checks, List<Check> closed) {}
 
     private final Map<String, Target> applications = new HashMap<>();
 
@@ -45,9 +51,10 @@ final class ServedRoutes {
             List<Check> checks =
                     Check.of(plan.hasMaintenanceList(upstream.name()) ? filters.subList(1, filters.size()) : filters);
             boolean closed = filters.stream().anyMatch(ClosedFilter.class::isInstance)
-                    || checks.contains(Check.refusalOf(Scope.ALL));
+                    || checks.contains(Check.refusalOf(Scope.ALL))
+                    || onlyRedirects(filters);
             if (!closed && definitions.containsKey(upstream.name())) {
-                applications.put(upstream.name(), new Target(upstream.name(), checks));
+                applications.put(upstream.name(), new Target(upstream.name(), checks, closedParts(filters)));
             }
         }
         addRoutes(spec, plan.defaultPort());
@@ -55,6 +62,20 @@ final class ServedRoutes {
                 .keySet()
                 .forEach(route -> byHost.computeIfAbsent(route.host(), host -> new ArrayList<>())
                         .add(route));
+    }
+
+    private static boolean onlyRedirects(List<FilterSpec> filters) {
+        return filters.stream().anyMatch(RespondSpec.class::isInstance)
+                && filters.stream()
+                        .allMatch(filter -> !(filter.unconditional() instanceof RespondSpec answer)
+                                || !answer.location().isEmpty());
+    }
+
+    private static List<Check> closedParts(List<FilterSpec> filters) {
+        return filters.stream()
+                .filter(filter -> filter instanceof ConditionalSpec && filter.unconditional() instanceof ClosedFilter)
+                .map(filter -> Check.refusalOf(Scope.of(((ConditionalSpec) filter).when())))
+                .toList();
     }
 
     private void addRoutes(ProxySpec spec, int defaultPort) {
@@ -141,7 +162,8 @@ final class ServedRoutes {
                 .filter(other -> other.kind() == route.kind() && other.port() == route.port() && !other.equals(route))
                 .filter(other ->
                         other.path().equals(route.path()) || other.path().startsWith(directory))
-                .flatMap(other -> own(other).map(Target::checks).orElse(List.of()).stream()
+                .flatMap(other -> own(other).stream()
+                        .flatMap(target -> Stream.concat(target.checks().stream(), target.closed().stream()))
                         .flatMap(check -> check.within(Scope.of(other)).stream()));
     }
 }

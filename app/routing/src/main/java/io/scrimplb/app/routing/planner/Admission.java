@@ -7,9 +7,7 @@ import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.LoginConfig;
-import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.PemException;
@@ -112,7 +110,8 @@ final class Admission {
                 connection.orElseThrow(),
                 addresses,
                 usable(definition, addresses),
-                protections(definition),
+                accessHashes(application),
+                Offer.of(definition, settings.policy()),
                 saysPublic(application)));
     }
 
@@ -370,42 +369,14 @@ final class Admission {
                 .findFirst();
     }
 
-    private List<Guard.Protection> protections(Definition definition) {
-        Application application = definition.application();
-        String name = application.name();
+    private Set<String> accessHashes(Application application) {
         Branch branch = application.branch();
-        SettingsLayer guarded = policy.defaults().guardedSettings(application);
-        String own = guarded.accessHash() + (branch == null ? "" : branch.accessHash());
-        SettingsLayer override = policy.defaults().overrideSettings(name);
-        List<Guard.Protection> protections = new ArrayList<>();
-        if (!own.isEmpty()) {
-            protections.add(new Guard.Protection(
-                    Guard.Layer.DEFINITION,
-                    own,
-                    Restriction.summarize(guarded.filters()),
-                    application.isContainer() && GuardRule.restrictEveryRequest(guarded.filters()),
-                    definition.identity(),
-                    definition.timeMillis(),
-                    branch == null ? guarded.accessHashes() : List.of(),
-                    branch == null && !application.isContainer() ? Audience.of(guarded) : List.of(),
-                    application.origin().protectedBy(),
-                    application.origin().protectedBy().isEmpty()
-                            ? 0
-                            : application.origin().configMillis()));
-        }
-        if (!override.accessHash().isEmpty()) {
-            protections.add(new Guard.Protection(
-                    Guard.Layer.OVERRIDE,
-                    override.accessHash(),
-                    Restriction.summarize(override.filters()),
-                    false,
-                    name,
-                    settings.policy().shared().overrideMillis(name),
-                    override.accessHashes(),
-                    Audience.of(override),
-                    List.of(),
-                    0));
-        }
-        return protections;
+        String own = policy.defaults().guardedSettings(application).accessHash()
+                + (branch == null ? "" : branch.accessHash());
+        return Stream.of(
+                        own,
+                        policy.defaults().overrideSettings(application.name()).accessHash())
+                .filter(hash -> !hash.isEmpty())
+                .collect(Collectors.toSet());
     }
 }

@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -29,7 +28,8 @@ import java.util.stream.Stream;
  * @param settings the result of the defaults, the definition and the operator's override
  * @param addresses the permitted endpoint addresses
  * @param endpoints the addresses that may receive traffic. They differ only if the source is absent
- * @param protections one element if the definition has access filters, and one if its override has
+ * @param accessHashes one hash if the definition has access filters, and one if its override has
+ * @param offer what the guards of its routes see of it
  * @param saysPublic whether the definition or its override has {@code public: true}
  */
 record Candidate(
@@ -40,7 +40,8 @@ record Candidate(
         ConnectionTerms connection,
         List<InetSocketAddress> addresses,
         List<InetSocketAddress> endpoints,
-        List<Guard.Protection> protections,
+        Set<String> accessHashes,
+        Offer offer,
         boolean saysPublic) {
     private static final int FIRST_REDIRECT_STATUS = 300;
 
@@ -72,16 +73,7 @@ record Candidate(
     }
 
     boolean isProtected() {
-        return !protections.isEmpty();
-    }
-
-    /** Returns whether the definition has access filters apart from those of its override. */
-    boolean protectsItself() {
-        return protections.stream().anyMatch(protection -> protection.layer() == Guard.Layer.DEFINITION);
-    }
-
-    Set<String> accessHashes() {
-        return protections.stream().map(Guard.Protection::hash).collect(Collectors.toSet());
+        return !accessHashes.isEmpty();
     }
 
     /**
@@ -159,7 +151,8 @@ record Candidate(
                 connection,
                 addresses,
                 endpoints,
-                protections,
+                accessHashes,
+                offer,
                 saysPublic);
     }
 
@@ -197,6 +190,10 @@ record Candidate(
     /** Returns whether requests should wait for this container, because it does not accept connections yet. */
     boolean isStarting() {
         return application().isStarting() && !source().isAbsent();
+    }
+
+    boolean isPresent() {
+        return !isDormant() && !source().isAbsent();
     }
 
     List<String> hosts() {

@@ -2,26 +2,25 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Restriction;
-import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.application.Restriction.Layer;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
-import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
 import io.scrimplb.app.routing.planner.FileDefaults.TrustedProxies;
 import io.scrimplb.io.UntrustedText;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -40,6 +39,11 @@ public final class DefaultsCheck {
 
     private static final String DOCUMENT = "defaults/applications";
 
+    private static final Route EVERYWHERE = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, Claims.ANY_DOMAIN, "/");
+
+    /** Maximum number of endings in an entry. A load balancer that has missed an older one only closes. */
+    private static final int MAX_ENDINGS = 32;
+
     /**
      * What {@code scrimp reopen defaults} does.
      *
@@ -52,13 +56,13 @@ public final class DefaultsCheck {
     private final List<FilterSpec> filters;
     private final List<String> localHashes;
     private final List<String> sharedHashes;
-    private final Lineage lineage;
     private final Store store;
     private final FilterSource document;
     private final List<FilterSource> sources;
     private final List<String> trustedProxies;
+    private final Offer offer;
 
-    /** The filters that this load balancer has had, and that nobody has withdrawn. */
+    /** The filters that this load balancer has had, and that are neither kept, replaced nor ended. */
     private final List<Place> lost;
 
     /**
@@ -82,15 +86,61 @@ public final class DefaultsCheck {
         this.filters = defaults.settings().filters();
         this.localHashes = defaults.fileAccessHashes();
         this.sharedHashes = shared.defaults().layer().accessHashes();
-        this.lineage = shared.lineage(DOCUMENT);
         this.store = shared.store();
         this.document = new FilterSource(
-                new Origin(Origin.Kind.DOCUMENT, DOCUMENT, lineage.stampMillis()),
+                new Origin(
+                        Origin.Kind.DOCUMENT, DOCUMENT, shared.lineage(DOCUMENT).stampMillis()),
                 shared.defaults().layer());
         this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document))
                 .toList();
-        this.lost =
-                own.places().stream().filter(this::isLost).map(Place::asLost).toList();
+        this.offer = Offer.of(
+                sources.stream()
+                        .flatMap(source -> protectionsOf(source).stream())
+                        .toList(),
+                withShared(localHashes));
+        this.lost = lostOf(own);
+    }
+
+    private static List<Protection> protectionsOf(FilterSource source) {
+        return Restriction.in(source.settings(), List.of("/"), hash -> Place.layerOf(source.origin())).stream()
+                .map(restriction ->
+                        Protection.of(restriction, "", source.origin().timeMillis()))
+                .toList();
+    }
+
+    private Set<String> withShared(List<String> hashes) {
+        return Stream.concat(hashes.stream(), sharedHashes.stream()).collect(Collectors.toSet());
+    }
+
+    private List<FileDefaults> all() {
+        return Stream.concat(others.stream(), Stream.of(own)).toList();
+    }
+
+    // ---- The rule
+
+    /** Returns the guard of a load balancer's filters. The console's endings count at every load balancer. */
+    private Guard guardOf(FileDefaults entry) {
+        Stream<Protection> recorded = entry.places().stream().flatMap(place -> place.recorded().stream());
+        Stream<Protection> endings = all().stream()
+                .flatMap(at ->
+                        at.endings().stream().filter(ended -> at.equals(entry) || ended.layer() == Layer.OVERRIDE));
+        return Guard.of(EVERYWHERE, Stream.concat(recorded, endings).toList());
+    }
+
+    private List<Place> lostOf(FileDefaults entry) {
+        return placesOf(entry, new GuardRule(guardOf(entry), offer).lost());
+    }
+
+    /** Returns the places that have some of the given protection, each with only that. */
+    private static List<Place> placesOf(FileDefaults entry, List<Protection> wanted) {
+        Set<String> keys = wanted.stream().map(Protection::key).collect(Collectors.toSet());
+        return entry.places().stream()
+                .map(place -> place.withLost(place.recorded().stream()
+                        .filter(recorded -> keys.contains(recorded.key()))
+                        .toList()))
+                .filter(place -> !place.recorded().isEmpty())
+                .distinct()
+                .toList();
     }
 
     // ---- Recording: the entry lists the filters that were applied, and those that are lost.
@@ -98,26 +148,31 @@ public final class DefaultsCheck {
     /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
     public FileDefaults entry(Instant now) {
         // A file that was read by mistake must not be missed in turn when the right one is back.
-        Stream<Place> applied = lost.isEmpty()
-                ? presentPlaces().stream().map(this::withLatestTime)
-                : presentPlaces().stream().filter(place -> isRecorded(place.origin()));
+        Stream<Place> applied = presentPlaces().stream().filter(place -> lost.isEmpty() || isRecorded(place.origin()));
         List<Place> places = Stream.concat(applied, lost.stream()).toList();
         List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
-        boolean sameHashes = hashes.equals(own.hashes());
         Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
-        if (sameHashes && places.equals(own.places()) && proxies.equals(own.proxies())) {
+        if (hashes.equals(own.hashes()) && places.equals(own.places()) && proxies.equals(own.proxies())) {
             return own;
         }
         long stamp = nextStamp(now);
+        List<String> known =
+                own.places().stream().flatMap(place -> place.hashes().stream()).toList();
+        boolean hasGained = places.stream()
+                .filter(place -> !place.isShared())
+                .flatMap(place -> place.recorded().stream())
+                .anyMatch(recorded -> !known.contains(recorded.hash()));
         return new FileDefaults(
                 own.id(),
                 own.machine(),
                 hashes,
-                sameHashes ? own.stampMillis() : stamp,
+                hasGained ? stamp : own.stampMillis(),
                 places,
                 proxies,
                 stamp,
-                own.reopenedMillis());
+                own.reopenedMillis(),
+                own.acceptedMillis(),
+                own.endings());
     }
 
     private List<Place> presentPlaces() {
@@ -125,121 +180,85 @@ public final class DefaultsCheck {
                 .map(source -> new Place(
                         source.origin(),
                         source.settings().accessHashes(),
-                        Audience.of(source.settings()),
                         Restriction.summarize(source.settings().filters()),
                         source.equals(document) ? Optional.of(store) : Optional.empty(),
-                        false))
+                        false,
+                        Optional.of(protectionsOf(source).stream()
+                                .map(this::withRecordedTimes)
+                                .toList())))
                 .filter(place -> !place.hashes().isEmpty())
                 .toList();
     }
 
+    private Protection withRecordedTimes(Protection present) {
+        return own.places().stream()
+                .flatMap(place -> place.recorded().stream())
+                .filter(recorded -> recorded.key().equals(present.key()))
+                // An older file must not turn the time back, or any state in between could replace the filter.
+                .map(recorded -> new Protection(
+                        present.restriction(),
+                        "",
+                        recorded.sinceMillis(),
+                        recorded.timeMillis(),
+                        0,
+                        "",
+                        false,
+                        false,
+                        false))
+                .reduce(present, Protection::merge);
+    }
+
     private Optional<TrustedProxies> presentProxies() {
+        return file().filter(file -> !trustedProxies.isEmpty()).map(file -> new TrustedProxies(file, trustedProxies));
+    }
+
+    private Optional<Origin> file() {
         return sources.stream()
                 .map(FilterSource::origin)
-                .filter(origin -> origin.kind() == Origin.Kind.FILE && !trustedProxies.isEmpty())
-                .findFirst()
-                .map(file -> new TrustedProxies(file, trustedProxies));
-    }
-
-    /** If an older file turned the recorded time back, any state in between could withdraw the filters. */
-    private Place withLatestTime(Place present) {
-        return own.places().stream()
-                .filter(recorded -> recorded.isNewerThan(present.origin()))
-                .map(Place::origin)
-                .max(Comparator.comparingLong(Origin::timeMillis))
-                .map(present::withOrigin)
-                .orElse(present);
-    }
-
-    private long nextStamp(Instant now) {
-        return all().stream().mapToLong(entry -> entry.updatedMillis() + 1).reduce(now.toEpochMilli(), Math::max);
-    }
-
-    private List<FileDefaults> all() {
-        return Stream.concat(others.stream(), Stream.of(own)).toList();
-    }
-
-    // ---- Recorded filters are lost unless they are kept, withdrawn or replaced.
-
-    private boolean isLost(Place recorded) {
-        return !isKept(recorded) && !isWithdrawn(recorded.origin()) && !isReplaced(recorded);
-    }
-
-    /** Returns whether the filters are in force, from any source, or their own source admits nobody else. */
-    private boolean isKept(Place recorded) {
-        return isInForce(recorded)
-                || sources.stream()
-                        .anyMatch(source ->
-                                source.origin().id().equals(recorded.origin().id())
-                                        && Audience.admitNoMore(Audience.of(source.settings()), recorded.audiences()));
-    }
-
-    private boolean isInForce(Place place) {
-        return withShared(localHashes).containsAll(place.hashes());
-    }
-
-    private Set<String> withShared(List<String> hashes) {
-        return Stream.concat(hashes.stream(), sharedHashes.stream()).collect(Collectors.toSet());
-    }
-
-    /** Returns whether a source is present, in the recorded state or one that follows from it. */
-    private boolean isWithdrawn(Origin recorded) {
-        return sources.stream().anyMatch(source -> followsFrom(source.origin(), recorded));
-    }
-
-    private boolean followsFrom(Origin present, Origin recorded) {
-        if (!present.id().equals(recorded.id())) {
-            return recorded.id().isEmpty() && present.kind() == Origin.Kind.FILE;
-        }
-        return switch (present.kind()) {
-            case DOCUMENT -> lineage.descendsFrom(recorded.timeMillis()) || hasLeftHistory(recorded.timeMillis());
-            case FILE -> present.timeMillis() >= recorded.timeMillis();
-            default -> true;
-        };
-    }
-
-    /** A load balancer that was away for many edits no longer finds its last revision among the ancestors. */
-    private boolean hasLeftHistory(long stampMillis) {
-        return lineage.ancestors()
-                .filter(stamps ->
-                        stamps.size() >= EmbeddedFiles.MAX_REVISIONS - 1 && Collections.min(stamps) > stampMillis)
-                .isPresent();
-    }
-
-    /** Returns whether the operator has since set a new filter that restricts every request. */
-    private boolean isReplaced(Place recorded) {
-        return sources.stream().anyMatch(source -> replaces(source, recorded));
-    }
-
-    /** Changing the filters that another source has had all along replaces nothing. */
-    private boolean replaces(FilterSource source, Place recorded) {
-        boolean wasAlongside = isRecorded(source.origin())
-                && !source.origin().id().equals(recorded.origin().id());
-        SettingsLayer added = source.settings()
-                .withFilters(filter ->
-                        own.places().stream().noneMatch(place -> place.hashes().contains(filter.accessHash())));
-        return !wasAlongside
-                && source.origin().timeMillis() > recorded.origin().timeMillis()
-                && GuardRule.restrictEveryRequest(added.filters());
+                .filter(origin -> origin.kind() == Origin.Kind.FILE)
+                .findFirst();
     }
 
     private boolean isRecorded(Origin source) {
         return own.places().stream().anyMatch(place -> place.origin().id().equals(source.id()));
     }
 
+    private long nextStamp(Instant now) {
+        return all().stream().mapToLong(entry -> entry.updatedMillis() + 1).reduce(now.toEpochMilli(), Math::max);
+    }
+
     // ---- The filters of other load balancers
 
     /** Returns the filters of another load balancer that this one must not serve without. */
     private List<Place> missingOf(FileDefaults other) {
-        return other.places().stream()
-                .filter(place -> !isInForce(place))
-                .filter(place -> place.isShared() ? willNotArrive(place, other) : bindsThisFile(other))
-                .toList();
+        List<Protection> missing = new ArrayList<>();
+        if (other.stampMillis() > own.acceptedMillis() && !isReopenedAfter(other, other.stampMillis())) {
+            guardOf(other).inForce().stream()
+                    .filter(theirs -> theirs.layer() != Layer.OVERRIDE && lacksKindOf(theirs))
+                    .forEach(missing::add);
+        }
+        if (other.places().stream().anyMatch(place -> place.isShared() && willNotArrive(place, other))) {
+            new GuardRule(guardOf(other), offer)
+                    .lost().stream()
+                            .filter(theirs -> theirs.layer() == Layer.OVERRIDE)
+                            .forEach(missing::add);
+        }
+        return placesOf(other, missing);
     }
 
-    /** If both files have filters, they merely {@linkplain #differenceFrom differ}. */
-    private boolean bindsThisFile(FileDefaults other) {
-        return localHashes.isEmpty() && FileDefaults.binding(all(), own.id()).contains(other);
+    /** If both files have a filter of one kind, they merely {@linkplain #differenceFrom differ}. */
+    private boolean lacksKindOf(Protection theirs) {
+        return !offer.hashes().contains(theirs.hash())
+                && offer.protections().stream()
+                        .noneMatch(
+                                ours -> ours.layer() != Layer.OVERRIDE && GuardRule.covers(ours, theirs, EVERYWHERE));
+    }
+
+    /** Returns whether the operator has reopened this load balancer, or a successor of the other one, after some time. */
+    private boolean isReopenedAfter(FileDefaults other, long millis) {
+        return all().stream()
+                .filter(later -> later.equals(own) || (later.machine().equals(other.machine()) && !later.equals(other)))
+                .anyMatch(later -> later.reopenedMillis() > millis);
     }
 
     /**
@@ -247,53 +266,77 @@ public final class DefaultsCheck {
      * document in the database overrules one that a peer without the database has written.
      */
     private boolean willNotArrive(Place shared, FileDefaults other) {
-        boolean isStray = store == Store.DATABASE && lineage.stampMillis() > 0 && shared.isIn(Store.EMBEDDED);
-        if (isStray || isSettledByDocument(shared)) {
-            return false;
-        }
-        long stamp = shared.origin().timeMillis();
-        return shared.lost()
-                ? !other.isOverruledAfter(stamp, all(), own.id())
-                : isInUnreadStore(shared) && own.reopenedMillis() <= stamp;
+        boolean isStray = store == Store.DATABASE && document.origin().timeMillis() > 0 && shared.isIn(Store.EMBEDDED);
+        boolean isUnread = store == Store.UNREAD || (store == Store.EMBEDDED && shared.isIn(Store.DATABASE));
+        return !isStray
+                && (shared.lost() || isUnread)
+                && !isReopenedAfter(other, Math.min(shared.origin().timeMillis(), other.updatedMillis()));
     }
 
-    private boolean isInUnreadStore(Place shared) {
-        return store == Store.UNREAD || (store == Store.EMBEDDED && shared.isIn(Store.DATABASE));
-    }
+    // ---- Holding back: applications answer 503 while filters are missing, until the operator ends them.
 
-    /** A later revision is not enough, because it may have been written without knowledge of the filters. */
-    private boolean isSettledByDocument(Place ofPeer) {
-        return isWithdrawn(ofPeer.origin())
-                || (lineage.stampMillis() > ofPeer.origin().timeMillis()
-                        && GuardRule.restrictEveryRequest(document.settings().filters()));
-    }
-
-    // ---- Holding back: applications answer 503 while filters are missing, until the operator reopens them.
-
-    private List<Place> missing() {
+    private List<Place> missingPlaces() {
         Stream<Place> ofOthers = others.stream().flatMap(other -> missingOf(other).stream());
         return Stream.concat(lost.stream(), ofOthers).toList();
     }
 
-    /** Returns the hashes of the filters that all applications should have, and that the defaults may not give them. */
-    public Set<String> missingHashes() {
-        return missing().stream().flatMap(place -> place.hashes().stream()).collect(Collectors.toSet());
+    /** Returns the filters that all applications should have, and that the defaults may not give them. */
+    public List<Restriction> missing() {
+        return missingPlaces().stream()
+                .flatMap(place -> place.recorded().stream())
+                .map(Protection::restriction)
+                .distinct()
+                .toList();
     }
 
-    /** Returns the networks that are no longer trusted proxies, although the configuration file has not withdrawn them. */
+    /** Returns the networks that are no longer trusted proxies, because their file is missing or is an older one. */
     public List<String> lostProxies() {
         return own.proxies().stream()
-                .filter(recorded -> !isWithdrawn(recorded.file()))
+                .filter(recorded -> file().filter(present -> present.id()
+                                        .equals(recorded.file().id())
+                                && present.timeMillis() >= recorded.file().timeMillis())
+                        .isEmpty())
                 .flatMap(recorded -> recorded.networks().stream())
                 .filter(network -> !trustedProxies.contains(network))
                 .toList();
     }
 
-    /** Returns empty if neither filters nor trusted proxies are missing. */
-    public Optional<Reopening> reopening(Instant now) {
+    /** Returns this load balancer's entry once the console has ended filters of the shared document. */
+    public FileDefaults entryAfter(Ending ending, Instant now) {
+        Stream<Protection> ended = guardOf(own).inForce().stream()
+                .filter(recorded ->
+                        recorded.layer() == Layer.OVERRIDE && ending.hashes().contains(recorded.hash()));
+        return own.withEndings(withEnded(ended), nextStamp(now));
+    }
+
+    /** Returns this load balancer's entry with the endings of an earlier one. */
+    public FileDefaults entryWithEndingsOf(FileDefaults earlier, Instant now) {
+        return own.withEndings(earlier.endings(), nextStamp(now));
+    }
+
+    private List<Protection> withEnded(Stream<Protection> recorded) {
+        return Stream.concat(recorded.map(entry -> entry.endedAt(entry.timeMillis())), own.endings().stream())
+                .limit(MAX_ENDINGS)
+                .toList();
+    }
+
+    /** Returns the filters that this load balancer has had itself, and has lost. */
+    public List<Place> lost() {
+        return lost;
+    }
+
+    /**
+     * Returns empty if neither filters nor trusted proxies are missing.
+     *
+     * @param refused what is {@linkplain #lost lost} in a configuration whose reload has been refused
+     */
+    public Optional<Reopening> reopening(List<Place> refused, Instant now) {
         List<String> effects = new ArrayList<>();
-        if (!missing().isEmpty()) {
-            effects.add(own.machine() + " serves without " + describe(missing()) + ". " + remainder());
+        if (!missingPlaces().isEmpty()) {
+            effects.add(own.machine() + " serves without " + describe(missingPlaces()) + ". " + remainder());
+        } else if (!refused.isEmpty()) {
+            effects.add("'scrimp reload' makes " + own.machine() + " serve without " + describe(refused)
+                    + ". Applications that have no other protection then become public.");
         }
         if (!lostProxies().isEmpty()) {
             effects.add("every client of a proxy at " + Findings.listed(lostProxies())
@@ -303,9 +346,19 @@ public final class DefaultsCheck {
             return Optional.empty();
         }
         long stamp = nextStamp(now);
+        List<Protection> endings = withEnded(refused.stream().flatMap(place -> place.recorded().stream()));
         return Optional.of(new Reopening(
                 new FileDefaults(
-                        own.id(), own.machine(), localHashes, stamp, presentPlaces(), presentProxies(), stamp, stamp),
+                        own.id(),
+                        own.machine(),
+                        localHashes,
+                        stamp,
+                        presentPlaces(),
+                        presentProxies(),
+                        stamp,
+                        stamp,
+                        stamp,
+                        endings),
                 "Once reopened, " + String.join(" Also, ", effects)));
     }
 
@@ -316,7 +369,7 @@ public final class DefaultsCheck {
         return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost));
     }
 
-    /** Returns the reason for {@link #missingHashes}, or empty if there are none. */
+    /** Returns the reason for {@link #missing}, or empty if there are none. */
     public Optional<Problem> error() {
         return loss().or(() -> others.stream()
                 .filter(other -> !missingOf(other).isEmpty())
@@ -327,7 +380,7 @@ public final class DefaultsCheck {
     private Problem errorAbout(FileDefaults other) {
         List<Place> places = missingOf(other);
         Optional<Place> shared = places.stream().filter(Place::isShared).findFirst();
-        if (shared.filter(Place::lost).isPresent()) {
+        if (shared.isPresent() && other.places().stream().anyMatch(place -> place.isShared() && place.lost())) {
             return lossOf(places);
         }
         RoutingProblem code =
@@ -336,9 +389,12 @@ public final class DefaultsCheck {
     }
 
     private Problem lossOf(List<Place> places) {
-        String advice = sources.stream()
-                .map(FilterSource::origin)
-                .filter(file -> lost.stream().anyMatch(place -> place.isNewerThan(file)))
+        String advice = file().stream()
+                .filter(file -> lost.stream()
+                        .anyMatch(place -> place.origin().id().equals(file.id())
+                                && place.recorded().stream()
+                                        .anyMatch(recorded ->
+                                                recorded.timeMillis() > file.timeMillis() && !lacksKindOf(recorded))))
                 .map(file -> ProtectionText.olderFile(file.id(), own.machine(), true))
                 .collect(Collectors.joining());
         return RoutingProblem.DEFAULT_FILTERS_LOST.about(
@@ -359,7 +415,7 @@ public final class DefaultsCheck {
     /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
     public Optional<Problem> differenceFrom(String machine) {
         return others.stream()
-                .filter(other -> other.machine().equals(machine) && other.stampMillis() > 0)
+                .filter(other -> other.machine().equals(machine) && other.updatedMillis() > 0)
                 .max(FileDefaults.OLDEST_FIRST)
                 .filter(other ->
                         missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
@@ -372,10 +428,11 @@ public final class DefaultsCheck {
 
     private String remainder() {
         String summary = Restriction.summarize(filters);
-        String outcome = GuardRule.restrictEveryRequest(filters)
-                ? "All applications then have " + summary
-                : "Applications that have no other protection become public"
-                        + (summary.isEmpty() ? "" : ", apart from " + summary);
+        String outcome =
+                offer.protections().stream().anyMatch(ours -> ours.restriction().closes(EVERYWHERE))
+                        ? "All applications then have " + summary
+                        : "Applications that have no other protection become public"
+                                + (summary.isEmpty() ? "" : ", apart from " + summary);
         return outcome + "." + ProtectionText.admitted(filters);
     }
 

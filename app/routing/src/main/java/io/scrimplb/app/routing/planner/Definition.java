@@ -27,6 +27,11 @@ public record Definition(Application application, Source source, List<InetSocket
         return source.machine() + ' ' + origin.kind().name() + ' ' + origin.id();
     }
 
+    /** Returns whether both come from one file or Compose service of one running process. */
+    boolean succeeds(Definition other) {
+        return source.handle().equals(other.source.handle()) && identity().equals(other.identity());
+    }
+
     long timeMillis() {
         return application.origin().timeMillis();
     }

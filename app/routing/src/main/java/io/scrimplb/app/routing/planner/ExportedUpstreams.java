@@ -23,11 +23,13 @@ import java.util.TreeSet;
 final class ExportedUpstreams {
     private final RegistryPolicy policy;
     private final RouteAssignment routes;
+    private final Guards guards;
     private final Upstreams upstreams;
 
-    ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstreams upstreams) {
+    ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Guards guards, Upstreams upstreams) {
         this.policy = policy;
         this.routes = routes;
+        this.guards = guards;
         this.upstreams = upstreams;
     }
 
@@ -48,7 +50,7 @@ final class ExportedUpstreams {
                 first.application().listenPort(),
                 paths,
                 application.isLimited(),
-                new Origin(Origin.Kind.CONFIGURATION, "tree", time),
+                new Origin(Origin.Kind.CONFIGURATION, "tree", time).withEndings(guards.endingsFor(first, time)),
                 accessHash(first),
                 new Branch.Access(first.restrictions(policy), application.isPublic()),
                 versions(application));

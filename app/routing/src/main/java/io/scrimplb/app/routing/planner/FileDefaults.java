@@ -2,13 +2,15 @@ package io.scrimplb.app.routing.planner;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
 import io.scrimplb.io.UntrustedText;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,11 +22,14 @@ import java.util.Optional;
  * @param id identifies the load balancer and its disk
  * @param machine the name of the load balancer
  * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
- * @param stampMillis when {@code hashes} last changed or the operator reopened the defaults, or 0 if never
+ * @param stampMillis when the file or the environment last gained a restriction, or the operator reopened the defaults;
+ *     0 if never
  * @param places the filters by source, including the shared configuration
  * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed
  * @param reopenedMillis when the operator last reopened the defaults, or 0 if never
+ * @param acceptedMillis the filters that other load balancers have gained up to this stamp do not bind this one
+ * @param endings the filters that the operator has ended at this load balancer, newest first
  */
 public record FileDefaults(
         String id,
@@ -34,24 +39,26 @@ public record FileDefaults(
         List<Place> places,
         @JsonInclude(NON_ABSENT) Optional<TrustedProxies> proxies,
         @JsonInclude(NON_DEFAULT) long updatedMillis,
-        @JsonInclude(NON_DEFAULT) long reopenedMillis) {
+        @JsonInclude(NON_DEFAULT) long reopenedMillis,
+        @JsonInclude(NON_DEFAULT) long acceptedMillis,
+        @JsonInclude(NON_EMPTY) List<Protection> endings) {
 
     /**
      * The access filters of one source.
      *
      * @param origin as in {@link ApplicationDefaults.FilterSource}. Its ID is empty if the file is unknown
-     * @param audiences whom the filters admit; empty if that is unknown
      * @param summary the filters in the operator's words
      * @param store where the document is kept; empty for other sources, and if that is unknown
-     * @param lost whether the filters are gone, although their source has not withdrawn them
+     * @param lost whether the filters are gone, although the operator has not ended them
+     * @param protections the restrictions among the filters; empty in a record from before state format 4
      */
     public record Place(
             Origin origin,
             List<String> hashes,
-            List<Audience> audiences,
             String summary,
             @JsonInclude(NON_ABSENT) Optional<Store> store,
-            boolean lost) {
+            boolean lost,
+            Optional<List<Protection>> protections) {
         boolean isShared() {
             return origin.kind() == Origin.Kind.DOCUMENT;
         }
@@ -60,19 +67,25 @@ public record FileDefaults(
             return store.equals(Optional.of(kind));
         }
 
-        Place asLost() {
-            return new Place(origin, hashes, audiences, summary, store, true);
+        static Layer layerOf(Origin source) {
+            return switch (source.kind()) {
+                case DOCUMENT -> Layer.OVERRIDE;
+                case CONFIGURATION -> Layer.ENVIRONMENT;
+                case FILE, CONTAINER, LEASE -> Layer.DEFINITION;
+            };
         }
 
-        Place withOrigin(Origin other) {
-            return new Place(other, hashes, audiences, summary, store, lost);
+        /** Returns the restrictions. Of an earlier record's filters, only the summary tells whether they are any. */
+        List<Protection> recorded() {
+            return protections.orElseGet(() -> hashes.stream()
+                    .filter(hash -> lost || !StoredGuard.isOnlyDenyLists(summary))
+                    .map(hash ->
+                            Protection.of(Restriction.unknown(layerOf(origin), hash, summary), "", origin.timeMillis()))
+                    .toList());
         }
 
-        /** Returns whether a source is an older state of the file that had these filters. */
-        boolean isNewerThan(Origin file) {
-            return file.kind() == Origin.Kind.FILE
-                    && file.id().equals(origin.id())
-                    && file.timeMillis() < origin.timeMillis();
+        Place withLost(List<Protection> entries) {
+            return new Place(origin, hashes, summary, store, true, Optional.of(entries));
         }
 
         String description() {
@@ -97,28 +110,16 @@ public record FileDefaults(
 
     /** Returns the entry of a load balancer that has never had such filters. */
     public static FileDefaults none(String id, String machine) {
-        return new FileDefaults(id, machine, List.of(), 0, List.of(), Optional.empty(), 0, 0);
-    }
-
-    /**
-     * Returns the entries that the load balancer with the given ID must obey. An entry is overruled by a later change in
-     * that load balancer's own file, or in the file of a successor with the same name.
-     */
-    public static List<FileDefaults> binding(Collection<FileDefaults> all, String ownId) {
-        return all.stream()
-                .filter(entry -> !entry.id().equals(ownId))
-                .filter(entry -> !entry.isOverruledAfter(entry.stampMillis(), all, ownId))
-                .toList();
-    }
-
-    /** Returns whether a change as described in {@link #binding} was made after the given time. */
-    boolean isOverruledAfter(long millis, Collection<FileDefaults> all, String ownId) {
-        return all.stream()
-                .anyMatch(later -> later.stampMillis() > Math.max(stampMillis, Math.min(millis, updatedMillis))
-                        && (later.id().equals(ownId) || later.machine().equals(machine)));
+        return new FileDefaults(id, machine, List.of(), 0, List.of(), Optional.empty(), 0, 0, 0, List.of());
     }
 
     public FileDefaults withMachine(String name) {
-        return new FileDefaults(id, name, hashes, stampMillis, places, proxies, updatedMillis, reopenedMillis);
+        return new FileDefaults(
+                id, name, hashes, stampMillis, places, proxies, updatedMillis, reopenedMillis, acceptedMillis, endings);
+    }
+
+    FileDefaults withEndings(List<Protection> entries, long stamp) {
+        return new FileDefaults(
+                id, machine, hashes, stampMillis, places, proxies, stamp, reopenedMillis, acceptedMillis, entries);
     }
 }

@@ -5,36 +5,39 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.scrimplb.app.model.application.Origin.OuterSetting;
 import io.scrimplb.app.model.application.Route;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * The record that a route was served with access filters. Load balancers save and share their guards, so that no
+ * The record that a route was served with protection. Load balancers save and share their guards, so that no omission,
  * crash, rename or outdated replica makes such a route public.
+ *
+ * <p>Every change is a {@link #merge}, which only moves each entry forward. So a load balancer cannot overwrite what it
+ * has missed, and two never take turns.
  *
  * @param route the route. Its port is {@link Route#UNKNOWN_PORT} if it is the default port, which changes when the
  *     operator turns on HTTPS
- * @param application the name under which the route was served
- * @param protections the access filters and who set them; empty if the guard has ended
- * @param sharesServer whether another application has reached the route's server through a rewrite. The access filters then
+ * @param protections one entry for each layer and filter, including those that have ended
+ * @param reopenedMillis when the operator last reopened the route, or 0. That drops the earlier entries
+ * @param sharesServer whether another application has reached the route's server through a rewrite. The filters then
  *     also protected that application's spellings of the route, such as {@code /v1/admin} for {@code /admin}
- * @param removed whether the operator has removed the application or reopened the route, which drops the application's
- *     absent definitions
- * @param stampMillis orders the changes to one route's guard that have the same {@code replacedMillis}
- * @param replacedMillis the time of the latest change that was entitled to replace the protection of other sources: a
- *     reopening, or a definition that restricts every request; 0 if there was none. It decides before the stamp, so that a
- *     load balancer that has missed a password cannot replace it by a deny list
+ * @param heirs the applications without domains that have reached the route's server
+ * @param removal the application whose absent definitions the operator last dropped
+ * @param offline the application that was last in maintenance on this route
  */
 public record Guard(
         Route route,
-        String application,
         @JsonProperty(required = true) List<Protection> protections,
-        boolean sharesServer,
-        boolean removed,
-        long stampMillis,
-        @JsonInclude(NON_DEFAULT) long replacedMillis) {
+        @JsonInclude(NON_DEFAULT) long reopenedMillis,
+        @JsonInclude(NON_DEFAULT) boolean sharesServer,
+        @JsonInclude(NON_EMPTY) List<String> heirs,
+        Optional<Mark> removal,
+        Optional<Mark> offline) {
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;
 
@@ -44,101 +47,134 @@ public record Guard(
      */
     public static final int MAX_ENDED = MAX_ROUTES;
 
-    /** Orders the changes to one route's guard. In a tie, more protection wins. */
-    public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::replacedMillis)
-            .thenComparingLong(Guard::stampMillis)
-            .thenComparingInt(guard -> guard.protections().size())
-            .thenComparing(Guard::toString);
+    /** Maximum number of ended entries in one guard: more than one edit can end. The newest are kept. */
+    private static final int MAX_ENDED_ENTRIES = 150;
 
-    /** The source of the protections in {@link #ofUnreadable}. */
-    static final String UNREADABLE = "unreadable";
+    private static final Comparator<Protection> NEWEST_FIRST =
+            Comparator.comparingLong(Protection::timeMillis).reversed().thenComparing(Protection::key);
 
-    /** The layers of settings whose access filters count. Defaults are guarded by {@link DefaultsCheck}. */
-    public enum Layer {
-        DEFINITION,
-        OVERRIDE
-    }
+    /** Something that happened to an application, and when. */
+    public record Mark(String application, long millis) {
+        private static final Comparator<Mark> OLDEST_FIRST =
+                Comparator.comparingLong(Mark::millis).thenComparing(Mark::application);
 
-    /**
-     * The access filters of one definition or override.
-     *
-     * @param hash a hash of the filters
-     * @param summary the filters in the operator's words; may be empty
-     * @param closesContainer whether the filters are a container's, and refuse every request by default
-     * @param source the identity of the definition, or the application name of the override
-     * @param timeMillis the time of the definition or override, in milliseconds since 1970
-     * @param filters a hash of each filter; empty if they are unknown or more than {@link #MAX_FILTERS}
-     * @param audiences whom the filters admit; empty if that is unknown
-     * @param protectedBy see {@link io.scrimplb.app.model.application.Origin#protectedBy}
-     * @param configMillis the time of the file that holds the settings in {@code protectedBy}, or 0
-     */
-    public record Protection(
-            Layer layer,
-            String hash,
-            @JsonInclude(NON_DEFAULT) String summary,
-            @JsonInclude(NON_DEFAULT) boolean closesContainer,
-            String source,
-            long timeMillis,
-            @JsonInclude(NON_EMPTY) List<String> filters,
-            @JsonInclude(NON_EMPTY) List<Audience> audiences,
-            @JsonInclude(NON_EMPTY) List<OuterSetting> protectedBy,
-            @JsonInclude(NON_DEFAULT) long configMillis) {
-        /** Maximum number of hashes in {@link #filters}, because each guard stores them for each of its sources. */
-        static final int MAX_FILTERS = 8;
-
-        public Protection {
-            filters = filters.size() > MAX_FILTERS
-                    ? List.of()
-                    : filters.stream().distinct().sorted().toList();
-        }
-
-        /** Returns whether every filter of {@code other} is known to be among these filters. */
-        boolean includes(Protection other) {
-            return !other.filters.isEmpty() && filters.containsAll(other.filters);
-        }
-
-        Protection noOlderThan(Protection other) {
-            long time = Math.max(timeMillis, other.timeMillis);
-            long config = configMillis == 0 ? 0 : Math.max(configMillis, other.configMillis);
-            return new Protection(
-                    layer, hash, summary, closesContainer, source, time, filters, audiences, protectedBy, config);
-        }
-
-        Protection withTime(long millis) {
-            return new Protection(
-                    layer,
-                    hash,
-                    summary,
-                    closesContainer,
-                    source,
-                    millis,
-                    filters,
-                    audiences,
-                    protectedBy,
-                    configMillis);
+        private static Optional<Mark> later(Optional<Mark> first, Optional<Mark> second) {
+            return Stream.concat(first.stream(), second.stream()).max(OLDEST_FIRST);
         }
     }
 
     public Guard {
-        protections = List.copyOf(protections);
+        Map<String, Protection> byKey = new HashMap<>();
+        protections.forEach(entry -> byKey.merge(entry.key(), entry, Protection::merge));
+        List<Protection> sorted = byKey.values().stream().sorted(NEWEST_FIRST).toList();
+        protections = Stream.concat(
+                        sorted.stream().filter(entry -> !entry.ended()),
+                        sorted.stream().filter(Protection::ended).limit(MAX_ENDED_ENTRIES))
+                .toList();
+        heirs = heirs.stream().distinct().sorted().toList();
     }
 
-    /**
-     * Returns a guard for a route whose saved guard cannot be read. It is older than any other, so the copy of another load
-     * balancer replaces it, and so does a definition that restricts every request.
-     *
-     * @param hashes the {@linkplain Protection#hash hashes} that could be read, with which the same filters keep the route
-     */
-    public static Guard ofUnreadable(Route route, String application, List<String> hashes) {
-        List<Protection> protections = (hashes.isEmpty() ? List.of(UNREADABLE) : hashes)
-                .stream()
-                        .map(hash -> new Protection(
-                                Layer.DEFINITION, hash, "", false, UNREADABLE, 0, List.of(), List.of(), List.of(), 0))
-                        .toList();
-        return new Guard(route, application, protections, true, false, 0, 0);
+    public static Guard of(Route route, List<Protection> protections) {
+        return new Guard(route, protections, 0, false, List.of(), Optional.empty(), Optional.empty());
+    }
+
+    /** Combines two states of one route's guard, in any order. */
+    public Guard merge(Guard other) {
+        if (reopenedMillis < other.reopenedMillis) {
+            return other.merge(this).withRoute(route);
+        }
+        List<Protection> theirs = other.protections.stream()
+                .filter(entry -> other.reopenedMillis == reopenedMillis || entry.timeMillis() > reopenedMillis)
+                .toList();
+        boolean counts = other.reopenedMillis == reopenedMillis || !theirs.isEmpty();
+        return new Guard(
+                route,
+                concat(protections, theirs),
+                reopenedMillis,
+                sharesServer || (counts && other.sharesServer),
+                counts ? concat(heirs, other.heirs) : heirs,
+                Mark.later(removal, other.removal),
+                Mark.later(offline, other.offline));
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    /** Returns the entries that have not ended, newest first. */
+    public List<Protection> inForce() {
+        return protections.stream().filter(entry -> !entry.ended()).toList();
     }
 
     public boolean hasEnded() {
-        return protections.isEmpty();
+        return protections.stream().allMatch(Protection::ended);
+    }
+
+    /** Returns the name under which the route was last served with protection, or an empty string. */
+    public String application() {
+        return protections.isEmpty() ? "" : protections.get(0).application();
+    }
+
+    /** Returns the time of the latest entry or reopening. */
+    public long latestMillis() {
+        return protections.stream().mapToLong(Protection::timeMillis).reduce(reopenedMillis, Math::max);
+    }
+
+    /** Returns the time of the latest change of any kind. */
+    public long stampMillis() {
+        return Math.max(
+                latestMillis(), Mark.later(removal, offline).map(Mark::millis).orElse(0L));
+    }
+
+    Guard with(List<Protection> entries) {
+        return entries.isEmpty()
+                ? this
+                : new Guard(route, concat(protections, entries), reopenedMillis, sharesServer, heirs, removal, offline);
+    }
+
+    Guard withRoute(Route other) {
+        return new Guard(other, protections, reopenedMillis, sharesServer, heirs, removal, offline);
+    }
+
+    Guard withReopenedMillis(long millis) {
+        return new Guard(route, protections, millis, sharesServer, heirs, removal, offline);
+    }
+
+    Guard withSharedServer() {
+        return new Guard(route, protections, reopenedMillis, true, heirs, removal, offline);
+    }
+
+    Guard withHeir(String name) {
+        return new Guard(
+                route, protections, reopenedMillis, sharesServer, concat(heirs, List.of(name)), removal, offline);
+    }
+
+    Guard withRemoval(String name, long millis) {
+        long after =
+                Math.max(millis, removal.map(earlier -> earlier.millis() + 1).orElse(0L));
+        return new Guard(
+                route, protections, reopenedMillis, sharesServer, heirs, Optional.of(new Mark(name, after)), offline);
+    }
+
+    Guard withOffline(Mark mark) {
+        return new Guard(
+                route,
+                protections,
+                reopenedMillis,
+                sharesServer,
+                heirs,
+                removal,
+                Mark.later(offline, Optional.of(mark)));
+    }
+
+    /** Returns the guard in which the entries that were in force in an earlier state are in force again. */
+    public Guard withEntriesOf(Guard earlier) {
+        return with(earlier.inForce().stream().map(Protection::renewed).toList());
+    }
+
+    /** Returns the guard without any entry. The clocks that dated the entries may be ahead of ours. */
+    public Guard reopened(long nowMillis) {
+        long millis = Math.max(nowMillis, latestMillis() + 1);
+        return new Guard(route, List.of(), millis, false, List.of(), removal, offline);
     }
 }

@@ -1,227 +1,155 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.platform.config.settings.Lineage;
-import io.scrimplb.app.routing.planner.Guard.Layer;
-import io.scrimplb.app.routing.planner.Guard.Protection;
-import io.scrimplb.proxy.spec.AccessSpec;
-import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.app.model.application.Coverage;
+import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.Restriction.Layer;
+import io.scrimplb.app.model.application.Route;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * Decides whether one definition may have the route of one guard. It may if each recorded protection is {@linkplain
- * #isKept kept}, {@linkplain #isWithdrawn withdrawn} or {@linkplain #isReplaced replaced}. These are sentences 2 to 4 of
- * "The rule of the guards" in {@code architecture.md}, and {@link Guards} has the other two.
+ * Compares one {@link Offer} with one {@link Guard}. Each recorded protection must be {@linkplain #isKept kept},
+ * {@linkplain #isReplaced replaced} or {@linkplain #endedMillis ended}; see "The rule of the guards" in {@code
+ * architecture.md}. An omission is none of these.
  */
 final class GuardRule {
 
-    private final RegistryPolicy policy;
-    private final Candidate candidate;
-    private final String holder;
-    private final List<Protection> guard;
+    private final Guard guard;
+    private final Offer offer;
+    private final List<Protection> recorded;
 
-    /**
-     * @param holder the name under which the route was served
-     * @param guard the recorded protections. Replicas of one definition each have their own
-     */
-    GuardRule(RegistryPolicy policy, Candidate candidate, String holder, List<Protection> guard) {
-        this.policy = policy;
-        this.candidate = candidate;
-        this.holder = holder;
+    GuardRule(Guard guard, Offer offer) {
         this.guard = guard;
+        this.offer = offer;
+        this.recorded = guard.inForce();
     }
 
-    /** Returns the recorded protections that hold the definition back. */
-    List<Protection> unmet() {
-        return guard.stream()
-                .filter(recorded -> !isKept(recorded) && !isWithdrawn(recorded) && !isReplaced(recorded))
-                .toList();
-    }
-
-    // ---- Kept: the definition has the same filters, or the same source admits nobody else.
-
-    private boolean isKept(Protection recorded) {
-        return candidate.accessHashes().contains(recorded.hash())
-                || candidate.protections().stream().anyMatch(offered -> admitsNobodyElse(offered, recorded));
-    }
-
-    private boolean admitsNobodyElse(Protection offered, Protection recorded) {
-        // An old container may merely have restarted, and an absent machine may have changed since.
-        boolean mayBeStale = recorded.layer() == Layer.DEFINITION
-                && (candidate.application().isContainer() || candidate.source().isAbsent());
-        return offered.source().equals(recorded.source())
-                && !mayBeStale
-                && (offered.includes(recorded) || Audience.admitNoMore(offered.audiences(), recorded.audiences()));
-    }
-
-    // ---- Withdrawn: the source that set the protection is present, in a state that follows from the recorded one.
-
-    /** Returns whether the operator has changed or removed a protection where it was set. */
-    boolean isWithdrawn(Protection recorded) {
-        if (recorded.layer() == Layer.OVERRIDE) {
-            // The record has been moved to the current revision if that follows from it; see atCurrentRevision.
-            return candidate.protections().stream()
-                    .anyMatch(offered -> offered.source().equals(recorded.source())
-                            && offered.timeMillis() == recorded.timeMillis());
+    /** Returns the protection that the offer has lost on the guard's route. Each element has only the paths that lack it. */
+    List<Protection> lost() {
+        List<Protection> lost = new ArrayList<>();
+        for (Protection entry : recorded) {
+            if (!isKept(entry) && endedMillis(entry).isEmpty() && !isTurnedOff(entry)) {
+                entry.coverage().parts().stream()
+                        .filter(part -> part.overlaps(guard.route()) && !isReplaced(entry, part))
+                        .forEach(part -> lost.add(entry.withCoverage(part)));
+            }
         }
-        if (candidate.source().isAbsent()) {
-            // The last word of an absent machine can change its own filters, but cannot remove them.
-            return candidate.protectsItself() && isLater(candidate.definition(), recorded) && followsFrom(recorded);
-        }
-        // Replicas have the same filters, so each of them speaks for all.
-        return guard.stream().anyMatch(this::followsFrom);
+        return lost;
     }
 
-    private boolean followsFrom(Protection recorded) {
-        Definition definition = candidate.definition();
-        if (!recorded.source().equals(definition.identity()) || lacksOuterSetting(recorded)) {
+    // ---- Kept: the same filter is there, in any layer.
+
+    private boolean isKept(Protection entry) {
+        return offer.hashes().contains(entry.hash());
+    }
+
+    // ---- Replaced: a newer filter of the same kind, which was not there before, covers the same paths.
+
+    private boolean isReplaced(Protection entry, Coverage part) {
+        return offer.protections().stream()
+                .anyMatch(offered ->
+                        covers(offered, entry.withCoverage(part), guard.route()) && isNew(offered, entry, part));
+    }
+
+    /** Returns whether one restriction has the kind and the paths of another. */
+    static boolean covers(Protection offered, Protection entry, Route route) {
+        boolean isOfKind = offered.kind() == entry.kind()
+                || (entry.kind() == Restriction.Kind.UNKNOWN
+                        && offered.restriction().closes(route));
+        return isOfKind && offered.coverage().includes(entry.coverage(), route);
+    }
+
+    private boolean isNew(Protection offered, Protection entry, Coverage part) {
+        if (offered.configMillis() != 0 && offered.configMillis() < entry.configMillis()) {
+            // The filters of a restored configuration file do not become new when a container is re-created.
             return false;
         }
-        return definition.timeMillis() == recorded.timeMillis()
-                ? hasChangedInPlace(recorded)
-                : isLater(definition, recorded) && hasSeenRevision(recorded);
-    }
-
-    private static boolean isLater(Definition definition, Protection recorded) {
-        return definition.timeMillis() > recorded.timeMillis();
-    }
-
-    /** A later revision of a document may have been written at a load balancer that had missed the protection. */
-    private boolean hasSeenRevision(Protection recorded) {
-        Origin origin = candidate.application().origin();
-        if (origin.kind() != Origin.Kind.DOCUMENT) {
-            return true;
+        Optional<Protection> known = find(offered);
+        long since = known.map(Protection::sinceMillis).orElse(offered.timeMillis());
+        if (offered.layer() == entry.layer()) {
+            // A variable or an included file changes a filter without changing the time of its definition.
+            boolean hasChangedInPlace = known.isEmpty()
+                    && since == entry.timeMillis()
+                    && offered.application().equals(entry.application());
+            return since > entry.timeMillis() || hasChangedInPlace;
         }
-        Lineage stored = policy.shared().lineage(origin.id());
-        return stored.descendsFrom(recorded.timeMillis())
-                || (origin.timeMillis() == Definition.UNSAVED && stored.stampMillis() == recorded.timeMillis());
-    }
-
-    /**
-     * Filters can change without a new time, through a variable or an included file. A container's labels cannot, so if
-     * it has lost all its filters, or those that applied to every request, they came from something that is missing.
-     */
-    private boolean hasChangedInPlace(Protection recorded) {
-        boolean hasLostFilters = candidate.application().isContainer()
-                && (ownSettings().accessHashes().isEmpty() || (recorded.closesContainer() && !closesContainer()));
-        return holder.equals(candidate.name()) && !hasLostFilters;
-    }
-
-    /** Returns whether a setting that added to the protection, such as {@code docker.constraint}, is missing or restored. */
-    private boolean lacksOuterSetting(Protection recorded) {
-        boolean missingOrOlder = !candidate.application().origin().consulted().containsAll(recorded.protectedBy())
-                || hasOlderConfig(recorded);
-        // The settings for containers only keep those private that do not protect themselves.
-        return (missingOrOlder && !closesContainer()) || inheritsOlderFilters(recorded);
-    }
-
-    private boolean hasOlderConfig(Protection recorded) {
-        long configMillis = candidate.application().origin().configMillis();
-        return configMillis != 0 && configMillis < recorded.configMillis();
-    }
-
-    /** The filters of a restored configuration file do not become new when a container is re-created. */
-    private boolean inheritsOlderFilters(Protection recorded) {
-        return hasOlderConfig(recorded)
-                && !candidate.application().origin().protectedBy().isEmpty();
-    }
-
-    private boolean closesContainer() {
-        return candidate.application().isContainer()
-                && restrictEveryRequest(ownSettings().filters());
-    }
-
-    private SettingsLayer ownSettings() {
-        return candidate.application().options().settings();
-    }
-
-    /** A later revision is not enough, because it may have been written at a load balancer that had missed the protection. */
-    static boolean isRemovedFromOverride(RegistryPolicy policy, Protection protection) {
-        return protection.layer() == Layer.OVERRIDE
-                && lineage(policy, protection).descendsFrom(protection.timeMillis())
-                && policy.claims().operatorSettings(protection.source()).isPresent()
-                && currentHash(policy, protection).isEmpty();
-    }
-
-    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
-    static Protection atCurrentRevision(RegistryPolicy policy, Protection protection) {
-        if (protection.layer() != Layer.OVERRIDE
-                || currentHash(policy, protection).isEmpty()) {
-            return protection;
+        if (offered.layer() == Layer.OVERRIDE) {
+            // Whoever moves a filter to the console sets it there first, and deletes the label afterwards.
+            return since > entry.sinceMillis();
         }
-        Lineage lineage = lineage(policy, protection);
-        boolean restored = lineage.stampMillis() > protection.timeMillis()
-                && currentHash(policy, protection).equals(protection.hash());
-        return restored || lineage.descendsFrom(protection.timeMillis())
-                ? protection.withTime(lineage.stampMillis())
-                : protection;
+        // A layer that has had such a filter all along has not taken over, even if that filter changes.
+        return since > entry.timeMillis()
+                && recorded.stream()
+                        .noneMatch(other -> other.layer() == offered.layer()
+                                && covers(other, entry.withCoverage(part), guard.route()));
     }
 
-    private static Lineage lineage(RegistryPolicy policy, Protection override) {
-        return policy.shared().overrideLineage(override.source());
+    private Optional<Protection> find(Protection offered) {
+        return recorded.stream()
+                .filter(entry -> entry.key().equals(offered.key()))
+                .findFirst();
     }
 
-    private static String currentHash(RegistryPolicy policy, Protection override) {
-        return policy.claims().defaults().overrideSettings(override.source()).accessHash();
+    // ---- Ended: the operator has said so. Commands and the console have already ended their entries; see Ending.
+
+    /** Returns the time of the key {@code public}, or of the constraint's label, if that ends an entry. */
+    private OptionalLong endedMillis(Protection entry) {
+        if (yieldsToPublic(entry) && offer.publicMillis().orElse(-1) > entry.timeMillis()) {
+            return offer.publicMillis();
+        }
+        return offer.labelled().stream()
+                .filter(origin -> entry.layer() == Layer.CONSTRAINT)
+                .filter(origin -> origin.configMillis() == 0 || origin.configMillis() >= entry.configMillis())
+                .mapToLong(origin -> Math.max(origin.timeMillis(), origin.configMillis()))
+                .filter(millis -> millis >= entry.timeMillis())
+                .findFirst();
     }
 
-    // ---- Replaced: a later definition or override has new filters, and every request is restricted.
-
-    private boolean isReplaced(Protection recorded) {
-        return hasNewFilters(recorded) && isRestrictedBeyondDefaults(policy, candidate);
+    /** A key that already stood may have been forgotten. */
+    static boolean yieldsToPublic(Protection entry) {
+        return entry.layer() != Layer.OVERRIDE && !entry.despitePublic();
     }
+
+    /** The console's {@code remove-filters} and {@code replace} hold for as long as they stand, and end no entry. */
+    private boolean isTurnedOff(Protection entry) {
+        return entry.layer() != Layer.OVERRIDE && offer.turnedOff().contains(entry.kind());
+    }
+
+    // ---- Recording
 
     /**
-     * Returns whether a site may take over the guard of one of its paths, which it names in {@code protected-paths}. The
-     * protection of the whole site is not enough, because the path may have been meant for fewer users.
+     * Returns the guard after the route has been served with the offer.
+     *
+     * @param othersSayPublic whether another definition of the route has the key {@code public}
      */
-    boolean takesOver(String path) {
-        return ownFilters(policy, candidate).stream().anyMatch(filter -> restrictsJust(path, filter))
-                && guard.stream()
-                        .allMatch(recorded -> isKept(recorded) || isWithdrawn(recorded) || hasNewFilters(recorded));
-    }
+    Guard afterServing(boolean othersSayPublic) {
+        Guard next = guard.with(offer.protections().stream()
+                .map(offered -> offered.withDespitePublic(offer.publicMillis().isPresent()
+                        || (othersSayPublic
+                                && find(offered).map(Protection::despitePublic).orElse(true))))
+                .toList());
+        Set<String> offered = offer.protections().stream().map(Protection::key).collect(Collectors.toSet());
+        // A filter that is too old to be recorded must not leave the route without any entry.
+        boolean areRecorded =
+                next.inForce().stream().map(Protection::key).toList().containsAll(offered);
 
-    private static boolean restrictsJust(String path, FilterSpec filter) {
-        return filter instanceof ConditionalSpec conditional
-                && restrictEveryRequest(List.of(conditional.filter()))
-                && conditional.unless().isEmpty()
-                && conditional.when().readsOnlyPathPrefixes()
-                && conditional.when().paths().stream()
-                        .anyMatch(named -> named.equals(path) || named.equals(path + "/"));
-    }
-
-    private boolean hasNewFilters(Protection recorded) {
-        return candidate.protections().stream()
-                .anyMatch(offered -> offered.timeMillis() > recorded.timeMillis() && isNew(offered, recorded));
-    }
-
-    /**
-     * Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the password of
-     * its override, only because it has always had an allow list. Nor do those of the recorded source itself, if they may
-     * be left over from before the protection.
-     */
-    private boolean isNew(Protection offered, Protection recorded) {
-        boolean mayBeLeftOver = offered.source().equals(recorded.source())
-                && (recorded.layer() == Layer.OVERRIDE || recorded.includes(offered) || inheritsOlderFilters(recorded));
-        return !mayBeLeftOver && guard.stream().noneMatch(known -> known.hash().equals(offered.hash()));
-    }
-
-    /** Returns whether a definition restricts every request, not counting the filters for all applications. */
-    static boolean isRestrictedBeyondDefaults(RegistryPolicy policy, Candidate candidate) {
-        return restrictEveryRequest(ownFilters(policy, candidate));
-    }
-
-    private static List<FilterSpec> ownFilters(RegistryPolicy policy, Candidate candidate) {
-        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
-        return candidate.settings().filters().stream()
-                .filter(filter -> !defaults.contains(filter))
-                .toList();
-    }
-
-    /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
-    static boolean restrictEveryRequest(List<FilterSpec> filters) {
-        return filters.stream().anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
+        List<Protection> endings = new ArrayList<>();
+        for (Protection entry : recorded) {
+            // What a limited machine says holds only for its own endpoints.
+            if (!offered.contains(entry.key()) && (entry.limited() || !offer.limited())) {
+                boolean isSucceeded =
+                        isKept(entry) || entry.coverage().parts().stream().allMatch(part -> isReplaced(entry, part));
+                if (isSucceeded && areRecorded) {
+                    endings.add(entry.endedAt(entry.timeMillis()));
+                } else if (!isKept(entry)) {
+                    endedMillis(entry).ifPresent(millis -> endings.add(entry.endedAt(millis)));
+                }
+            }
+        }
+        return next.with(endings);
     }
 }

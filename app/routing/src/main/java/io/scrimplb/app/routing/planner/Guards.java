@@ -1,125 +1,239 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.routing.planner.Guard.Layer;
-import io.scrimplb.app.routing.planner.Guard.Protection;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * A working copy of the {@linkplain Guard guards}, for one round of the planner. It records them, holds definitions back,
- * and ends them, which are sentences 1 and 5 of "The rule of the guards" in {@code architecture.md}. {@link GuardRule}
- * compares one definition with one guard.
+ * Applies the {@linkplain Guard guards} for one round of the planner, or for one command: which of them a definition
+ * must satisfy, and which definition may change them. {@link GuardRule} compares one definition with one guard.
  */
 final class Guards {
 
-    /** Maximum number of sources that one guard names. The newest are kept. */
-    private static final int MAX_SOURCES = 16;
-
-    private static final Comparator<Protection> ORDER = Comparator.comparing(Protection::layer)
-            .thenComparingLong(Protection::timeMillis)
-            .thenComparingLong(Protection::configMillis)
-            .thenComparing(Protection::source)
-            .reversed();
-
-    /** The guard of one route on this load balancer. */
-    private static final class Entry {
-        /** There are several stored guards if the default port has changed to a port that had its own guard. */
-        private final List<Guard> stored = new ArrayList<>(1);
-
-        private String application = "";
-        private List<Protection> protections = new ArrayList<>();
-        private boolean sharesServer;
-        private boolean removed;
-        private boolean reopened;
-
-        /** See {@link Guard#replacedMillis}. */
-        private long replacedMillis;
-
-        /** The route as the served definition asks for it, or null if none has been recorded in this run. */
-        private @Nullable Route requested;
-    }
+    /** Maximum number of ended filters that a child announces for an application. The newest come first. */
+    private static final int MAX_EXPORTED_HASHES = 16;
 
     private final RegistryPolicy policy;
-    private final Map<Route, Entry> entries = new HashMap<>();
+    private final GuardStore store;
 
-    /** The routes of the stored guards by kind, for finding conflicts between protocols. */
+    /** The accepted definitions of each route. */
+    private final Map<Route, List<Candidate>> definitions = new HashMap<>();
+
+    /** The guarded routes by kind, for finding conflicts between protocols. */
     private final Map<Route.Kind, List<Route>> byKind = new EnumMap<>(Route.Kind.class);
 
-    /** The routes of the stored guards by the name of their application. */
-    private final Map<String, List<Route>> byApplication = new HashMap<>();
+    /** The routes that have entries of an application, by its name. */
+    private final Map<String, Set<Route>> byApplication = new HashMap<>();
 
-    /** Caches {@link #unsatisfiedLaterGuards}, which is needed for each route of a candidate. */
-    private final Map<Candidate, List<Route>> laterGuards = new IdentityHashMap<>();
+    /** Caches {@link #carried}, which is needed for each route of a candidate. */
+    private final Map<Candidate, List<Protection>> carried = new IdentityHashMap<>();
 
     /** The routes that have a guard or may get one. */
     private final Set<Route> reserved = new HashSet<>();
 
-    Guards(Collection<Guard> stored, RegistryPolicy policy) {
+    Guards(Collection<Guard> stored, RegistryPolicy policy, List<Candidate> accepted) {
         this.policy = policy;
-        for (Guard guard : stored) {
-            Route route = resolved(guard.route());
-            Entry entry = entry(route);
-            if (entry.stored.isEmpty() || !guard.hasEnded()) {
-                entry.application = guard.application();
-            }
-            entry.stored.add(guard);
-            entry.protections.addAll(guard.protections());
-            entry.sharesServer |= guard.sharesServer();
-            entry.replacedMillis = Math.max(entry.replacedMillis, guard.replacedMillis());
-            if (!guard.hasEnded() && reserved.add(route)) {
+        this.store = new GuardStore(stored, policy.claims());
+        for (Guard guard : store.all()) {
+            Route route = guard.route();
+            guard.protections()
+                    .forEach(entry -> byApplication
+                            .computeIfAbsent(entry.application(), name -> new HashSet<>())
+                            .add(route));
+            if (!guard.hasEnded()) {
+                reserved.add(route);
                 byKind.computeIfAbsent(route.kind(), kind -> new ArrayList<>()).add(route);
-                byApplication
-                        .computeIfAbsent(guard.application(), name -> new ArrayList<>())
-                        .add(route);
             }
         }
-    }
-
-    private Entry entry(Route route) {
-        return entries.computeIfAbsent(route, absent -> new Entry());
-    }
-
-    private Route resolved(Route stored) {
-        ClaimPolicy claims = policy.claims();
-        if (stored.port() == Route.UNKNOWN_PORT) {
-            return stored.withPort(claims.defaultListenPort());
+        byKind.values().forEach(routes -> routes.sort(Route.ORDER));
+        for (Candidate candidate : accepted) {
+            candidate
+                    .routes()
+                    .forEach(route -> definitions
+                            .computeIfAbsent(route, first -> new ArrayList<>(1))
+                            .add(candidate));
         }
-        boolean moves = !stored.kind().takesWholePort() && claims.tls().movesToHttps(stored.port());
-        return moves ? stored.withPort(claims.tls().httpsPort()) : stored;
     }
 
-    private Route storable(Route route) {
-        boolean onDefaultPort = route.kind() == Route.Kind.HTTP
-                && route.port() == policy.claims().defaultListenPort();
-        return onDefaultPort ? route.withPort(Route.UNKNOWN_PORT) : route;
+    Guard of(Route route) {
+        return store.get(route);
     }
 
-    /** A port that the definition names does not follow the default port, even if the two are the same now. */
-    private Route requested(Route route, Candidate candidate) {
-        Integer named = candidate.application().listenPort();
-        return named == null ? storable(route) : route.withPort(named);
+    /** Returns the routes whose guards have not ended, in order. */
+    List<Route> routes() {
+        return store.all().stream()
+                .filter(guard -> !guard.hasEnded())
+                .map(Guard::route)
+                .sorted(Route.ORDER)
+                .toList();
     }
 
-    // ---- Recording: a route that is served with protection gets a guard.
+    /** Returns the guards that differ from the stored guards, sorted by route. */
+    List<Guard> changes() {
+        return store.changes();
+    }
+
+    // ---- Holding back: a definition must satisfy each guard whose requests it would get.
+
+    /**
+     * The protection that is missing on a guarded route.
+     *
+     * @param lost not empty
+     */
+    record Requirement(Route route, List<Protection> lost) {
+        /** Returns the name under which the route was served. */
+        String application() {
+            return lost.get(0).application();
+        }
+
+        /** Returns the filters and their layers, in the operator's words. */
+        String protection() {
+            return ProtectionText.of(lost);
+        }
+    }
+
+    /** Returns what a guarded route asks of a definition that has nothing. */
+    Requirement requirement(Route route) {
+        return new Requirement(route, of(route).inForce());
+    }
+
+    /** Returns the protection that a candidate lacks on a route, in whole or for some paths. */
+    Optional<Requirement> loss(Candidate candidate, Route route) {
+        if (byApplication.isEmpty()) {
+            return Optional.empty();
+        }
+        Offer offer = offer(candidate, route);
+        return Stream.concat(rivals(route).map(store::get), Stream.of(guardFor(candidate, route)))
+                .map(guard -> new Requirement(guard.route(), new GuardRule(guard, offer).lost()))
+                .filter(required -> !required.lost().isEmpty())
+                .findFirst();
+    }
+
+    /** Returns the loss that keeps a candidate from a route. A loss for some paths does not, and a redirect exposes nothing. */
+    Optional<Requirement> obstacle(Candidate candidate, Route route) {
+        return loss(candidate, route)
+                .filter(required -> !candidate.onlyRedirects())
+                .filter(required -> route.kind() != Route.Kind.HTTP
+                        || !required.route().equals(route)
+                        || required.lost().stream()
+                                .anyMatch(entry -> entry.coverage().spans(route)));
+    }
+
+    /** The key {@code public} is ignored while another present definition protects the route. */
+    private Offer offer(Candidate candidate, Route route) {
+        Offer offer = candidate.offer();
+        boolean isOverruled = offer.publicMillis().isPresent()
+                && definitions.getOrDefault(route, List.of()).stream()
+                        .anyMatch(other -> other.isPresent() && other.offer().protectsMoreThan(offer));
+        return isOverruled ? offer.withoutPublic() : offer;
+    }
+
+    /** The domains and ports of one application are one site, so its protection follows it to any other route. */
+    private Guard guardFor(Candidate candidate, Route route) {
+        return of(route).with(carried.computeIfAbsent(candidate, this::carried));
+    }
+
+    private List<Protection> carried(Candidate candidate) {
+        Set<Route> routes = byApplication.get(candidate.name());
+        if (routes == null) {
+            return List.of();
+        }
+        long reopened = candidate.routes().stream()
+                .mapToLong(route -> of(route).reopenedMillis())
+                .max()
+                .orElse(0);
+        List<Protection> entries = routes.stream()
+                .flatMap(route -> of(route).protections().stream())
+                .filter(entry -> entry.application().equals(candidate.name()))
+                .toList();
+        return Guard.of(candidate.routes().get(0), entries).inForce().stream()
+                .filter(entry -> entry.timeMillis() > reopened)
+                .filter(entry -> candidate.source().isLimited() || !entry.limited())
+                // Before state format 4, an application could leave its protection behind on purpose.
+                .filter(entry -> entry.kind() != Restriction.Kind.UNKNOWN
+                        || entry.timeMillis() > candidate.definition().timeMillis())
+                .toList();
+    }
+
+    /** Returns the guarded routes of other protocols whose traffic a route would receive. */
+    Stream<Route> rivals(Route route) {
+        return byKind.entrySet().stream()
+                .filter(kind -> kind.getKey() != route.kind())
+                .flatMap(kind -> kind.getValue().stream())
+                .filter(other -> ListenPort.of(route).equals(ListenPort.of(other))
+                        && (route.kind().takesWholePort()
+                                || other.kind().takesWholePort()
+                                || route.host().equals(other.host())));
+    }
+
+    /** Returns whether any guard could keep a definition from the route. */
+    boolean concerns(Route route) {
+        return store.isGuarded(route) || rivals(route).anyMatch(store::isGuarded);
+    }
+
+    /** Returns the protection that a candidate lacks only because it is older than the guard. */
+    List<Protection> outdated(Candidate candidate, Route route) {
+        Guard guard = guardFor(candidate, route);
+        if (guard.hasEnded()) {
+            return List.of();
+        }
+        Offer offer = offer(candidate, route);
+        List<Protection> lost = new ArrayList<>(new GuardRule(guard, offer).lost());
+        lost.removeAll(new GuardRule(guard, offer.savedAgain()).lost());
+        return lost;
+    }
+
+    /** Returns how to accept a candidate if it is older than the route's guard, or else an empty string. */
+    String adviceOnAge(Candidate candidate, Route route) {
+        return outdated(candidate, route).isEmpty() ? "" : ProtectionText.olderFile(candidate.definition());
+    }
+
+    /**
+     * Returns whether the requests of a guarded route that nobody defines may go to the application that covers it.
+     * Another application's protection for its whole site replaces nothing, because the path may have been meant for fewer
+     * users.
+     */
+    boolean passToCovering(Route route, MergedApplication application) {
+        Candidate covering = application.first();
+        Guard guard = of(route);
+        boolean isOwn = guard.application().equals(covering.name());
+        Offer offer = isOwn
+                ? covering.offer()
+                : covering.offer()
+                        .withoutPublic()
+                        .withOnly(offered -> offered.coverage().paths().stream()
+                                .anyMatch(path ->
+                                        Admission.withoutTrailingSlash(path).equals(route.path())));
+        var rule = new GuardRule(guard, offer);
+        if (!rule.lost().isEmpty()) {
+            return false;
+        }
+        if (!covering.isDormant() && (isOwn || !offer.protections().isEmpty())) {
+            store.put(rule.afterServing(false));
+        }
+        return true;
+    }
+
+    // ---- Recording: only the served definition changes a guard.
 
     /** Reserves room for the guards that a candidate needs, and returns false if the table is full. */
     boolean reserve(Candidate candidate) {
-        if (!candidate.isProtected() || reserved.containsAll(candidate.routes())) {
+        if (candidate.offer().protections().isEmpty() || reserved.containsAll(candidate.routes())) {
             return true;
         }
         List<Route> added = candidate.routes().stream()
@@ -134,357 +248,145 @@ final class Guards {
     }
 
     /**
-     * Records that an application serves a route, to which {@link #obstacle} has admitted it.
+     * Records that an application serves a route, to which {@link #obstacle} has admitted it. A container that does not
+     * answer can only create a guard, so that the operator can go back to its predecessor.
      *
      * @param absent the applications that are absent or stopped. A stand-in leaves their guards as they are, so that
      *     they get their routes back after a restart
      */
     void recordServed(Route route, MergedApplication application, Set<String> absent) {
         Candidate first = application.first();
-        if (!first.isProtected()
-                || !isInService(first, route)
-                || application.rollout().plan().keepsWaiting(first.version())) {
+        Guard guard = guardFor(first, route);
+        if (guard.hasEnded() && first.offer().protections().isEmpty()) {
             return;
         }
-        Entry entry = entry(route);
-        if (isStandIn(first, entry, absent) || wasLiftedElsewhere(first, entry)) {
+        boolean isStandIn =
+                absent.contains(guard.application()) && !guard.application().equals(first.name());
+        if (application.rollout().plan().keepsWaiting(first.version())
+                || (concerns(route) && (first.isDormant() || isStandIn))
+                || (first.onlyRedirects() && loss(first, route).isPresent())) {
             return;
         }
-        List<Protection> protections = withServed(entry, application);
-        if (!protections.equals(entry.protections)) {
-            entry.application = first.name();
-            entry.protections = protections;
-        }
-        entry.requested = requested(route, first);
-        if (GuardRule.isRestrictedBeyondDefaults(policy, first)) {
-            entry.replacedMillis = Math.max(entry.replacedMillis, latest(first.protections()));
-        }
+        // Only a present definition says that its filters still hold after the route has been reopened.
+        Offer offer = offer(first, route)
+                .withOnly(offered -> first.isPresent() || offered.timeMillis() > guard.reopenedMillis());
+        boolean othersSayPublic = definitions.getOrDefault(route, List.of()).stream()
+                .anyMatch(other -> other.offer().publicMillis().isPresent()
+                        && !first.definition().succeeds(other.definition()));
+        store.put(new GuardRule(guard, offer).afterServing(othersSayPublic || first.saysPublic()));
+        store.setRequestedPort(route, first.application().listenPort());
     }
 
-    /**
-     * Visitors meet the filters of a starting container, and wait for it, so it sets a guard. It changes one only once it
-     * answers, so that the operator can go back to its predecessor.
-     */
-    private boolean isInService(Candidate served, Route route) {
-        return !served.isDormant() || (served.isStarting() && !concerns(route));
-    }
-
-    private static boolean isStandIn(Candidate served, Entry entry, Set<String> absent) {
-        return !entry.protections.isEmpty()
-                && absent.contains(entry.application)
-                && !entry.application.equals(served.name());
-    }
-
-    /** Another load balancer has newer word from an absent machine. An override does not depend on that machine. */
-    private static boolean wasLiftedElsewhere(Candidate served, Entry entry) {
-        return !entry.stored.isEmpty()
-                && entry.stored.stream().allMatch(Guard::hasEnded)
-                && entry.application.equals(served.name())
-                && served.source().isAbsent()
-                && served.protectsItself();
-    }
-
-    /** Returns the served filters, once for each source that has set them, newest first. */
-    private static List<Protection> withServed(Entry entry, MergedApplication application) {
-        Candidate first = application.first();
-        List<Protection> all = new ArrayList<>(entry.protections);
-        all.removeIf(known -> first.protections().stream()
-                .map(current -> toRecord(current, entry))
-                .noneMatch(current ->
-                        current.layer() == known.layer() && current.hash().equals(known.hash())));
-        List<Protection> serving = application.members().stream()
-                .flatMap(member -> member.protections().stream())
-                .map(current -> toRecord(current, entry))
-                .toList();
-        if (!all.containsAll(serving)) {
-            // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
-            // load balancer may serve them, and the two would keep overwriting each other's guard.
-            all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
-            all.addAll(0, serving);
-        }
-        all.sort(ORDER);
-        Set<String> sources = new HashSet<>();
-        all.removeIf(protection -> !sources.add(protection.source()) || sources.size() > MAX_SOURCES);
-        return all;
-    }
-
-    /**
-     * Keeps an older state of a source from turning its guard's time back, which would let any state in between lift the
-     * guard. An older override changes nothing, because another load balancer may serve the newer one.
-     */
-    private static Protection toRecord(Protection served, Entry entry) {
-        for (Protection known : entry.protections) {
-            if (known.source().equals(served.source())) {
-                boolean stays = known.timeMillis() > served.timeMillis()
-                        && (served.layer() == Layer.OVERRIDE || served.hash().equals(known.hash()));
-                return stays ? known : served.noOlderThan(known);
-            }
-        }
-        return served;
-    }
-
-    /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */
+    /** See {@link Guard#sharesServer}. */
     void recordSharedServer(Route route) {
-        entry(route).sharesServer = true;
+        if (store.isGuarded(route)) {
+            store.put(of(route).withSharedServer());
+        }
     }
 
     boolean sharesServer(Route route) {
-        Entry entry = entries.get(route);
-        return entry != null && entry.sharesServer && !entry.protections.isEmpty();
+        return store.isGuarded(route) && of(route).sharesServer();
     }
 
-    // ---- Holding back: a definition must satisfy each guard whose requests it would get.
+    /** See {@link Guard#heirs}. */
+    void recordHeir(Route route, String name) {
+        if (store.isGuarded(route)) {
+            store.put(of(route).withHeir(name));
+        }
+    }
+
+    /** See {@link Guard#offline}. */
+    void recordOffline(Route route, String name) {
+        store.put(of(route).withOffline(new Guard.Mark(name, policy.shared().overrideMillis(name))));
+    }
+
+    // ---- Ending: by a command, the console or the API.
+
+    /** Applies the endings that a definition brings from its machine. */
+    void applyEndingsOf(Candidate candidate) {
+        Source source = candidate.source();
+        for (Ending ending : candidate.application().origin().endings()) {
+            end(
+                    candidate.name(),
+                    List.of(candidate),
+                    ending,
+                    source::allows,
+                    entry ->
+                            mayEnd(source, entry) && !candidate.offer().hashes().contains(entry.hash()));
+        }
+    }
 
     /**
-     * What a guard asks for.
+     * Ends an application's entries.
      *
-     * @param route the guarded route
-     * @param application the name under which that route was served
-     * @param protection the access filters and their places, in the operator's words
+     * @param named the definitions of the application
+     * @param permitted selects the entries that the ending may concern
      */
-    record Requirement(Route route, String application, String protection, List<Restriction> restrictions) {}
-
-    Requirement requirement(Route route) {
-        Entry entry = entry(route);
-        return new Requirement(
-                route,
-                entry.application,
-                ProtectionText.of(entry.protections),
-                entry.protections.stream()
-                        .map(recorded ->
-                                Restriction.unknown(Restriction.Layer.DEFINITION, recorded.hash(), recorded.summary()))
-                        .toList());
-    }
-
-    /** Returns the requirement of the guard that keeps a candidate from a route, if any. */
-    Optional<Requirement> obstacle(Candidate candidate, Route route) {
-        return guardsOf(candidate, route).stream()
-                .filter(guarded -> !unmet(candidate, guarded).isEmpty())
-                .findFirst()
-                .map(this::requirement);
-    }
-
-    private List<Protection> unmet(Candidate candidate, Route guarded) {
-        return rule(candidate, entry(guarded)).unmet();
-    }
-
-    private GuardRule rule(Candidate candidate, Entry entry) {
-        return new GuardRule(policy, candidate, entry.application, List.copyOf(entry.protections));
-    }
-
-    /**
-     * Returns the routes of the guards that {@link #obstacle} considers. A definition that is older than the protection of
-     * its application must also satisfy the guards of the routes that the application has had since.
-     */
-    List<Route> guardsOf(Candidate candidate, Route route) {
-        List<Route> guarded = affectedRoutes(route);
-        guarded.addAll(laterGuards.computeIfAbsent(candidate, this::unsatisfiedLaterGuards));
-        return guarded;
-    }
-
-    /** Returns the route if it has a guard, and the guarded routes of other protocols whose traffic it would receive. */
-    List<Route> affectedRoutes(Route route) {
-        List<Route> affected = new ArrayList<>(1);
-        if (entries.containsKey(route)) {
-            affected.add(route);
+    void end(
+            String name,
+            List<Candidate> named,
+            Ending ending,
+            Predicate<Route> allowed,
+            Predicate<Protection> permitted) {
+        Set<Route> defined = new HashSet<>();
+        Map<Route, Guard> concerned = new HashMap<>();
+        byApplication.getOrDefault(name, Set.of()).forEach(route -> concerned.put(route, of(route)));
+        for (Candidate candidate : named) {
+            defined.addAll(candidate.routes());
+            candidate.routes().forEach(route -> concerned.put(route, guardFor(candidate, route)));
         }
-        byKind.forEach((kind, routes) -> {
-            if (kind != route.kind()) {
-                routes.stream().filter(other -> overlap(route, other)).forEach(affected::add);
-            }
-        });
-        return affected;
+        concerned.keySet().removeIf(allowed.negate());
+        concerned.forEach((route, guard) -> store.put(of(route)
+                .with(guard.inForce().stream()
+                        .filter(entry -> entry.timeMillis() <= ending.millis() && permitted.test(entry))
+                        .filter(entry -> ending.hashes().contains(entry.hash())
+                                || (ending.hashes().contains(Ending.LOST) && defined.contains(route)))
+                        .map(entry -> entry.endedAt(entry.timeMillis()))
+                        .toList())));
+        carried.clear();
     }
 
-    /** Returns whether two routes of different kinds would compete for the same connections. */
-    static boolean overlap(Route first, Route second) {
-        return first.kind() != second.kind()
-                && ListenPort.of(first).equals(ListenPort.of(second))
-                && (first.kind().takesWholePort()
-                        || second.kind().takesWholePort()
-                        || first.host().equals(second.host()));
+    /** Returns whether a machine can end an entry without asking at a load balancer. */
+    static boolean mayEnd(Source machine, Protection entry) {
+        return entry.layer() != Layer.OVERRIDE && (entry.limited() || !machine.isLimited());
     }
 
-    private List<Route> unsatisfiedLaterGuards(Candidate candidate) {
-        Set<Route> own = new HashSet<>(candidate.routes());
-        List<Route> found = new ArrayList<>();
-        for (Route route : byApplication.getOrDefault(candidate.name(), List.of())) {
-            if (!own.contains(route)
-                    && unmet(candidate, route).stream()
-                            .anyMatch(required -> predates(candidate.definition(), required))) {
-                found.add(route);
-            }
-        }
-        return found;
+    /** Returns whether a backend can end all entries of a route. */
+    boolean mayEnd(Source machine, Route route) {
+        return withCarried(route).inForce().stream().allMatch(entry -> mayEnd(machine, entry));
     }
 
-    private static boolean predates(Definition definition, Protection recorded) {
-        return definition.timeMillis() < recorded.timeMillis()
-                && (recorded.layer() == Layer.OVERRIDE || recorded.source().equals(definition.identity()));
+    private Guard withCarried(Route route) {
+        return definitions.getOrDefault(route, List.of()).stream()
+                .map(candidate -> guardFor(candidate, route))
+                .reduce(of(route), Guard::merge);
     }
 
-    /** Returns whether any guard could keep a definition from the route. */
-    boolean concerns(Route route) {
-        return affectedRoutes(route).stream().map(this::entry).anyMatch(entry -> !entry.protections.isEmpty());
-    }
-
-    /** Returns the guarded routes, each with the name of its application. */
-    Map<Route, String> routes() {
-        Map<Route, String> routes = new HashMap<>();
-        entries.forEach((route, entry) -> {
-            if (!entry.protections.isEmpty()) {
-                routes.put(route, entry.application);
-            }
-        });
-        return routes;
-    }
-
-    // ---- Ending: a guard ends when its protection is withdrawn altogether, or the operator reopens the route.
-
-    /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
-    void liftFor(Candidate candidate) {
-        if (candidate.protectsItself()) {
-            return;
-        }
-        for (Route route : candidate.routes()) {
-            Entry entry = entries.get(route);
-            if (entry != null) {
-                GuardRule rule = rule(candidate, entry);
-                entry.protections.removeIf(
-                        recorded -> recorded.layer() == Layer.DEFINITION && rule.isWithdrawn(recorded));
-            }
-        }
-    }
-
-    /**
-     * Returns whether the requests of a guarded route that nobody defines may go to the application that covers it. They
-     * may if that application protects this very path, and then gets the guard. They also may if it is the route's own
-     * application, as when {@code /admin} is changed to {@code /}. If that has dropped its protection, the guard ends.
-     */
-    boolean passToCovering(Route route, MergedApplication application) {
-        Candidate covering = application.first();
-        Entry entry = entry(route);
-        GuardRule rule = rule(covering, entry);
-        if (rule.takesOver(route.path())) {
-            recordServed(route, application, Set.of());
-            return true;
-        }
-        boolean own = entry.application.equals(covering.name())
-                && entry.protections.stream()
-                        .allMatch(required ->
-                                covering.accessHashes().contains(required.hash()) || rule.isWithdrawn(required));
-        if (own && !covering.isProtected()) {
-            entry.protections.clear();
-        }
-        return own;
-    }
-
-    /**
-     * Follows the edits of overrides, and lifts the protection that the operator has taken out of them. This needs no
-     * definition, because an override outlasts its application.
-     */
-    void liftForOverrides() {
-        for (Entry entry : entries.values()) {
-            entry.protections.removeIf(recorded -> GuardRule.isRemovedFromOverride(policy, recorded));
-            entry.protections.replaceAll(recorded -> GuardRule.atCurrentRevision(policy, recorded));
-        }
-    }
-
-    /** Ends a route's guard. An absent definition would set it again, so that is removed too. */
-    void reopen(Route route) {
-        Entry entry = entry(route);
-        entry.protections.clear();
-        entry.removed = true;
-        entry.reopened = true;
+    /** Ends a route's guard. An absent definition would keep the route, so that is removed too. */
+    void reopen(Route route, Instant now) {
+        Guard guard = withCarried(route);
+        store.put(guard.reopened(now.toEpochMilli()).withRemoval(guard.application(), now.toEpochMilli()));
     }
 
     /** Records that the absent application of a route has been removed. Its guard stays. */
-    void remove(Route route, String application) {
-        Entry entry = entry(route);
-        entry.application = application;
-        entry.removed = true;
+    void remove(Route route, String application, Instant now) {
+        store.put(of(route).withRemoval(application, now.toEpochMilli()));
     }
 
-    /** Returns whether only the definitions of one machine have guarded a route. */
-    boolean isSetOnlyBy(Route route, Source machine) {
-        return entry(route).protections.stream()
-                .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
-    }
-
-    // ---- Advice for a definition that is held back
-
-    /** Returns the guards that hold a candidate back, but could take a later time for the operator's consent. */
-    List<OutdatedDefinition> outdated(Candidate candidate) {
-        List<OutdatedDefinition> found = new ArrayList<>();
-        for (Route route : candidate.routes()) {
-            for (Route guarded : guardsOf(candidate, route)) {
-                unmet(candidate, guarded).stream()
-                        .filter(required -> required.source()
-                                        .equals(candidate.definition().identity())
-                                || (required.timeMillis()
-                                                >= candidate.definition().timeMillis()
-                                        && GuardRule.isRestrictedBeyondDefaults(policy, candidate)))
-                        .forEach(required -> found.add(new OutdatedDefinition(
-                                candidate.definition(), policy.claims().tls().url(route), required)));
-            }
-        }
-        return found;
-    }
-
-    /** Returns how to accept a candidate's file if it is older than the route's guard, or else an empty string. */
-    String adviceOnAge(Candidate candidate, Route route) {
-        Definition definition = candidate.definition();
-        Origin origin = candidate.application().origin();
-        boolean needsReload =
-                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
-        boolean isOlder = guardsOf(candidate, route).stream()
-                .flatMap(guarded -> unmet(candidate, guarded).stream())
-                .anyMatch(required -> required.source().equals(definition.identity())
-                        && required.timeMillis() > definition.timeMillis());
-        return isOlder && (needsReload || origin.kind() == Origin.Kind.FILE)
-                ? ProtectionText.olderFile(origin.id(), candidate.source().machine(), needsReload)
-                : "";
-    }
-
-    // ---- Saving
-
-    /** Returns the guards that differ from the stored guards, sorted by route. */
-    List<Guard> changes(Instant now) {
-        List<Guard> changes = new ArrayList<>();
-        entries.forEach((route, entry) -> {
-            List<Protection> protections = entry.protections.stream().distinct().toList();
-            // The stamp is the time of the definition, so that a load balancer with an empty disk or an outdated copy
-            // cannot overwrite the guard of a later definition.
-            long time = entry.removed ? now.toEpochMilli() : Math.min(latest(protections), now.toEpochMilli());
-            long replaced = entry.reopened ? now.toEpochMilli() : Math.min(entry.replacedMillis, now.toEpochMilli());
-            boolean shares = sharesServer(route);
-            if (lacksStoredGuard(entry) && (entry.removed || !protections.isEmpty())) {
-                Route key = Objects.requireNonNullElse(entry.requested, storable(route));
-                changes.add(new Guard(key, entry.application, protections, shares, entry.removed, time, replaced));
-            }
-            for (Guard stored : entry.stored) {
-                if (entry.removed || !stored.protections().equals(protections) || stored.sharesServer() != shares) {
-                    changes.add(new Guard(
-                            stored.route(),
-                            entry.application,
-                            protections,
-                            shares,
-                            entry.removed,
-                            Math.max(time, stored.stampMillis() + 1),
-                            Math.max(replaced, stored.replacedMillis())));
-                }
-            }
-        });
-        changes.sort(Comparator.comparing(Guard::route, Route.ORDER));
-        return changes;
-    }
-
-    private static boolean lacksStoredGuard(Entry entry) {
-        return entry.stored.stream()
-                .noneMatch(stored -> entry.requested == null || stored.route().equals(entry.requested));
-    }
-
-    private static long latest(List<Protection> protections) {
-        return protections.stream().mapToLong(Protection::timeMillis).max().orElse(0);
+    /** Returns what a parent load balancer needs in order to follow the guards of a served application. */
+    List<Ending> endingsFor(Candidate served, long millis) {
+        Set<String> inForce =
+                served.restrictions(policy).stream().map(Restriction::hash).collect(Collectors.toSet());
+        List<Guard> guards = served.routes().stream().map(this::of).toList();
+        List<String> gone = guards.stream()
+                .flatMap(guard -> guard.protections().stream())
+                .map(Protection::hash)
+                .filter(hash -> !inForce.contains(hash))
+                .distinct()
+                .limit(MAX_EXPORTED_HASHES)
+                .toList();
+        long reopened = guards.stream().mapToLong(Guard::reopenedMillis).max().orElse(0);
+        return List.of(
+                new Ending(gone, millis), new Ending(reopened == 0 ? List.of() : List.of(Ending.LOST), reopened));
     }
 }

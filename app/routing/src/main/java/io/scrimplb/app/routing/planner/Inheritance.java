@@ -47,6 +47,7 @@ final class Inheritance {
 
     private final RegistryPolicy policy;
     private final RouteAssignment routes;
+    private final Guards guards;
     private final Findings findings;
     private final SortedMap<String, MergedApplication> applications = new TreeMap<>();
     private final Set<String> neededByLogins = new HashSet<>();
@@ -59,9 +60,10 @@ final class Inheritance {
     private final Map<Route, List<AccessRule>> passedDown = new HashMap<>();
     private final Map<Route, SortedSet<String>> closedHeirs = new HashMap<>();
 
-    Inheritance(RegistryPolicy policy, RouteAssignment routes, Findings findings) {
+    Inheritance(RegistryPolicy policy, RouteAssignment routes, Guards guards, Findings findings) {
         this.policy = policy;
         this.routes = routes;
+        this.guards = guards;
         this.findings = findings;
     }
 
@@ -72,7 +74,10 @@ final class Inheritance {
                 applications.put(application.name(), application);
             }
         });
-        applications.forEach((name, application) -> own.put(name, AccessRule.of(application.first(), policy)));
+        applications.forEach((name, application) -> own.put(
+                name,
+                Stream.concat(routes.closedPathsOf(name).stream(), AccessRule.of(application.first(), policy).stream())
+                        .toList()));
         if (routes.unserved().isEmpty() && own.values().stream().allMatch(List::isEmpty)) {
             return List.of();
         }
@@ -106,8 +111,8 @@ final class Inheritance {
     }
 
     private static List<AccessRule> lost(Guards.Requirement guard) {
-        return guard.restrictions().stream()
-                .map(restriction -> AccessRule.closing(restriction, guard.application(), Optional.of(guard.route())))
+        return guard.lost().stream()
+                .map(entry -> AccessRule.closing(entry.restriction(), guard.application(), Optional.of(guard.route())))
                 .toList();
     }
 
@@ -179,10 +184,7 @@ final class Inheritance {
         Origin origin = application.first().application().origin();
         return policy.claims().defaults().removes(application.name(), rule.kind())
                 || switch (rule.restriction().layer()) {
-                    case TRAEFIK ->
-                        origin.attribution()
-                                .filter(Origin.Attribution::isTraefik)
-                                .isPresent();
+                    case TRAEFIK -> isTraefik(application);
                     case CONSTRAINT -> origin.hasConstraintLabel();
                     case DEFINITION, ENVIRONMENT, OVERRIDE -> false;
                 };
@@ -211,16 +213,32 @@ final class Inheritance {
 
     // ---- From the same server
 
-    private List<AccessRule> fromSameServer(MergedApplication application) {
+    private List<AccessRule> fromSameServer(MergedApplication heir) {
         List<AccessRule> rules = new ArrayList<>();
         applications.forEach((name, other) -> {
             if (!ownOf(name).isEmpty()
-                    && !name.equals(application.name())
-                    && application.sharesServerWith(other.members())) {
+                    && !name.equals(heir.name())
+                    && isHeir(heir, routes.routesOf(name), other.members())) {
                 ownOf(name).forEach(rule -> asOnServer(rule, other).forEach(rules::add));
             }
         });
+        routes.unserved().forEach((route, guard) -> {
+            List<Candidate> heldBack =
+                    Stream.ofNullable(routes.heldBack().get(route)).toList();
+            if (route.kind() == Route.Kind.HTTP && isHeir(heir, List.of(route), heldBack)) {
+                rules.addAll(lost(guard));
+            }
+        });
         return rules;
+    }
+
+    /** The guards remember a shared server, because a definition that is gone or stopped no longer names its server. */
+    private boolean isHeir(MergedApplication heir, List<Route> guarded, List<Candidate> definitions) {
+        if (heir.sharesServerWith(definitions)) {
+            guarded.forEach(route -> guards.recordHeir(route, heir.name()));
+            return true;
+        }
+        return guarded.stream().anyMatch(route -> guards.of(route).heirs().contains(heir.name()));
     }
 
     /** Returns a rule for the paths that its application's server sees. After a rewrite, those can be any. */
@@ -343,6 +361,9 @@ final class Inheritance {
         List<AccessRule> others =
                 application.isPublic() || needsNothing(application) ? List.of() : onItsRoutes(application);
         List<AccessRule> added = Stream.concat(paths.stream(), others.stream()).toList();
+        if (application.isPublic() && isPublicInVain(application)) {
+            findings.add(application, RegistryProblem.PUBLIC_HAS_NO_EFFECT.of());
+        }
         if (added.isEmpty()) {
             return Optional.empty();
         }
@@ -360,6 +381,28 @@ final class Inheritance {
                             () -> filters.add(filter));
         }
         return Optional.of(application.withFilters(insert(added, filters)));
+    }
+
+    /** One label of a container holds for all of Traefik's routers, and another router may need it. */
+    private boolean isPublicInVain(MergedApplication application) {
+        Route route = routes.routesOf(application.name()).get(0);
+        return !application.first().isChild()
+                && !isTraefik(application)
+                && ownOf(application.name()).stream()
+                        .anyMatch(rule -> !rule.isClosed() && rule.restriction().closes(route))
+                && declinedBy(application).isEmpty()
+                && guards.of(route).inForce().stream()
+                        .allMatch(entry -> application.first().offer().hashes().contains(entry.hash()));
+    }
+
+    private static boolean isTraefik(MergedApplication application) {
+        return application
+                .first()
+                .application()
+                .origin()
+                .attribution()
+                .filter(Origin.Attribution::isTraefik)
+                .isPresent();
     }
 
     /** The filters belong to the application, so a rule that only some of its routes inherit gets a condition. */

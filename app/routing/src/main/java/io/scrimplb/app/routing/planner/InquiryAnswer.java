@@ -3,6 +3,8 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Ending;
+import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
@@ -114,7 +116,7 @@ public final class InquiryAnswer {
      * for each route of the definition, so it is short and does not depend on a load balancer's default port.
      */
     public Optional<String> newlyGuarded(String name, Plan trial, Collection<Guard> storedGuards) {
-        var guards = new Guards(storedGuards, plan.settings().policy());
+        var guards = guards(storedGuards);
         List<Route> routes = protectedRoutes(name, trial);
         var bits = new BitSet();
         for (int i = 0; i < routes.size(); i++) {
@@ -125,9 +127,24 @@ public final class InquiryAnswer {
                 : Optional.of(Base64.getEncoder().encodeToString(bits.toByteArray()));
     }
 
+    private Guards guards(Collection<Guard> stored) {
+        return new Guards(stored, plan.settings().policy(), plan.admission().accepted());
+    }
+
+    /** Returns a note if something other than its own definition would protect an application. */
+    public List<String> otherProtection(String name, Plan trial) {
+        boolean isProtected = trial.application(name)
+                .filter(application ->
+                        !trial.inheritance().declinedBy(application).isEmpty()
+                                || application.first().offer().protections().stream()
+                                        .anyMatch(offered -> offered.layer() == Layer.OVERRIDE))
+                .isPresent();
+        return isProtected ? List.of("the site above it or the console protects it") : List.of();
+    }
+
     private List<Route> protectedRoutes(String name, Plan trial) {
         return own(trial.admission().accepted(), name)
-                .filter(Candidate::isProtected)
+                .filter(candidate -> !candidate.offer().protections().isEmpty())
                 .flatMap(candidate -> candidate.routes().stream())
                 .toList();
     }
@@ -146,20 +163,19 @@ public final class InquiryAnswer {
         } catch (IllegalArgumentException e) {
             return new GuardChange(List.of(), List.of("the inquiry is malformed"), true);
         }
-        var guards = new Guards(storedGuards, plan.settings().policy());
+        var guards = guards(storedGuards);
         List<Route> routes = protectedRoutes(name, trial);
         List<Route> created = IntStream.range(0, routes.size())
                 .filter(bits::get)
                 .mapToObj(routes::get)
                 .filter(route -> plan.closedRoutes().containsKey(route)
-                        && guards.requirement(route).application().equals(name))
+                        && guards.of(route).application().equals(name))
                 .toList();
-        if (backend && !created.stream().allMatch(route -> guards.isSetOnlyBy(route, requester))) {
+        if (backend && !created.stream().allMatch(route -> guards.mayEnd(requester, route))) {
             return new GuardChange(List.of(), List.of("another source has protected the route"), true);
         }
-        created.forEach(guards::reopen);
-        return new GuardChange(
-                guards.changes(now).stream().filter(Guard::removed).toList(), List.of(), false);
+        created.forEach(route -> guards.reopen(route, now));
+        return new GuardChange(guards.changes(), List.of(), false);
     }
 
     /** Rewords a conflict between two definitions, of which the new one is not saved anywhere yet. */
@@ -329,64 +345,60 @@ public final class InquiryAnswer {
 
     /**
      * Drops the definitions of an application whose sources are absent. Its guards stay, and the notes say so. A limited
-     * machine can drop only its own definitions.
+     * machine can drop only what limited machines have protected.
      */
     public GuardChange removal(String name, Collection<Guard> storedGuards, Instant now) {
-        var guards = new Guards(storedGuards, plan.settings().policy());
+        var guards = guards(storedGuards);
         List<Route> routes = plan.application(name)
                 .filter(application ->
                         !application.isPresent() && application.first().source().isAbsent())
                 .map(application -> plan.routes().routesOf(name))
                 .orElse(List.of());
         routes.stream()
-                .filter(route ->
-                        requester.allows(route) && (!requester.isLimited() || guards.isSetOnlyBy(route, requester)))
-                .forEach(route -> guards.remove(route, name));
+                .filter(route -> requester.allows(route) && (!requester.isLimited() || guards.mayEnd(requester, route)))
+                .forEach(route -> guards.remove(route, name, now));
         boolean present =
                 plan.application(name).filter(MergedApplication::isPresent).isPresent();
-        List<String> notes = guards.routes().entrySet().stream()
-                .filter(guard -> guard.getValue().equals(name) && requester.allows(guard.getKey()))
-                .map(Map.Entry::getKey)
+        List<String> notes = guards.routes().stream()
+                .filter(route -> guards.of(route).application().equals(name) && requester.allows(route))
                 .filter(route -> !present || plan.closedRoutes().containsKey(route))
                 .sorted(Route.ORDER)
                 .map(plan.settings().policy().claims().tls()::url)
                 .map(url -> url + " was protected, so it answers 503 until you define " + name
-                        + " again or run 'scrimp reopen " + QuotedText.forShell(url) + "'")
+                        + " again with its protection or run 'scrimp reopen " + QuotedText.forShell(url) + "'")
                 .limit(WireLimits.REPORT_LINES)
                 .toList();
-        return new GuardChange(
-                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false);
+        return new GuardChange(guards.changes(), notes, false);
     }
 
     /**
      * Ends the guards of the closed routes of a host, a pattern or a URL. The notes say what becomes public.
      *
-     * @param backend whether the asker is a backend, which may end only the guards that its own definitions have set
+     * @param backend whether the asker is a backend, which may end only what its key {@code public} could
      */
     public GuardChange reopening(String hostOrUrl, boolean backend, Collection<Guard> storedGuards, Instant now) {
-        var guards = new Guards(storedGuards, plan.settings().policy());
+        var guards = guards(storedGuards);
         if (Inquiry.isPattern(hostOrUrl)) {
             return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
         }
         Set<Route> named = new HashSet<>();
-        Predicate<Route> isMeant = route -> requester.allows(route) && isNamed(route, hostOrUrl);
-        plan.closedRoutes().keySet().stream()
+        Predicate<Route> isMeant =
+                route -> requester.allows(route) && urlsOf(route).anyMatch(shown -> isNamed(shown, hostOrUrl));
+        Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
                 .filter(isMeant)
-                .forEach(route -> named.addAll(guards.affectedRoutes(route)));
-        plan.routes().heldBack().forEach((route, candidate) -> {
-            if (isMeant.test(route)) {
-                named.addAll(guards.guardsOf(candidate, route));
-            }
-        });
+                .forEach(route -> {
+                    named.add(route);
+                    guards.rivals(route).forEach(named::add);
+                });
         List<String> notes = new ArrayList<>();
         for (Map.Entry<Route, ClosedRoute> entry : plan.closedRoutes().entrySet()) {
             ClosedRoute closed = entry.getValue();
             if (named.contains(entry.getKey())) {
                 String history = closed.url() + " was protected by " + closed.protection() + ". ";
-                if (backend && !guards.isSetOnlyBy(entry.getKey(), requester)) {
+                if (backend && !guards.mayEnd(requester, entry.getKey())) {
                     return new GuardChange(List.of(), List.of(history + "Run this command on a load balancer."), true);
                 }
-                guards.reopen(entry.getKey());
+                guards.reopen(entry.getKey(), now);
                 notes.addAll(lines(history + closed.effect()));
             }
         }
@@ -394,8 +406,31 @@ public final class InquiryAnswer {
             String advice = "that host has too many closed routes to show; reopen them by their URLs";
             return new GuardChange(List.of(), List.of(advice), true);
         }
-        return new GuardChange(
-                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false);
+        return new GuardChange(guards.changes(), notes, false);
+    }
+
+    /**
+     * Ends the protection that the console or the API is about to remove from a document.
+     *
+     * @param ofOverride whether the document is the application's override, and not its definition
+     */
+    public List<Guard> ending(String name, boolean ofOverride, Ending ending, Collection<Guard> storedGuards) {
+        Guards guards = guards(storedGuards);
+        List<Candidate> named = plan.admission().accepted().stream()
+                .filter(candidate -> candidate.name().equals(name))
+                .toList();
+        guards.end(
+                name,
+                named,
+                ending,
+                route -> true,
+                entry -> ending.hashes().contains(entry.hash())
+                        ? ofOverride == (entry.layer() == Layer.OVERRIDE)
+                        : entry.layer() != Layer.OVERRIDE
+                                && named.stream()
+                                        .noneMatch(candidate ->
+                                                candidate.offer().hashes().contains(entry.hash())));
+        return guards.changes();
     }
 
     /** Ends the guards that match a pattern and hold nobody back, so that nothing is served as a result. */
@@ -403,7 +438,7 @@ public final class InquiryAnswer {
         List<String> reopened = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
         plan.closedRoutes().forEach((route, closed) -> {
-            boolean permitted = requester.allows(route) && (!backend || guards.isSetOnlyBy(route, requester));
+            boolean permitted = requester.allows(route) && (!backend || guards.mayEnd(requester, route));
             if (!permitted || !Claims.covers(pattern, route.host())) {
                 return;
             }
@@ -412,7 +447,7 @@ public final class InquiryAnswer {
                         && route.port() == plan.settings().policy().claims().defaultListenPort();
                 skipped.add(onDefaultPort ? route.host() + route.path() : closed.url());
             } else {
-                guards.reopen(route);
+                guards.reopen(route, now);
                 reopened.add(closed.url());
             }
         });
@@ -427,13 +462,21 @@ public final class InquiryAnswer {
             notes.add("'scrimp status --json' on a load balancer lists all closed routes.");
         }
         skipped.sort(Comparator.naturalOrder());
-        return new GuardChange(
-                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false, skipped);
+        return new GuardChange(guards.changes(), notes, false, skipped);
     }
 
     /** Breaks a text between words, because the cluster cuts off a long line. */
     private static List<String> lines(String text) {
         return LINE.matcher(text).results().map(MatchResult::group).toList();
+    }
+
+    /** Returns a route, followed by those of its paths that are closed although it is served. */
+    private Stream<Route> urlsOf(Route route) {
+        Stream<Route> paths = Stream.ofNullable(plan.routes().lacking().get(route))
+                .flatMap(required -> required.lost().stream())
+                .flatMap(entry -> entry.coverage().paths().stream())
+                .map(path -> new Route(route.kind(), route.port(), route.host(), path));
+        return Stream.concat(Stream.of(route), paths);
     }
 
     private boolean isNamed(Route route, String hostOrUrl) {

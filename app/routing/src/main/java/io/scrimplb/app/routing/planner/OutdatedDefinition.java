@@ -1,7 +1,10 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.util.List;
@@ -11,10 +14,11 @@ import java.util.Optional;
  * A file or document that a {@link Guard} holds back, as after a restore. Saving it would make it newer than the guard,
  * so the commands and the console must not do that in passing.
  *
- * @param url the closed route
+ * @param route the closed route
+ * @param url its URL
  * @param required the protection that the definition lacks
  */
-public record OutdatedDefinition(Definition definition, String url, Guard.Protection required) {
+public record OutdatedDefinition(Definition definition, Route route, String url, Protection required) {
 
     /** Returns whether {@code edited} takes the place of this definition, given that both belong to one machine. */
     public boolean isReplacedBy(Application edited) {
@@ -31,9 +35,12 @@ public record OutdatedDefinition(Definition definition, String url, Guard.Protec
         SettingsLayer settings = edited.options().settings();
         List<String> before = present.options().settings().accessHashes();
         SettingsLayer added = settings.withFilters(filter -> !before.contains(filter.accessHash()));
-        boolean protects = settings.accessHash().equals(required.hash())
-                || (!required.filters().isEmpty() && settings.accessHashes().containsAll(required.filters()))
-                || GuardRule.restrictEveryRequest(added.filters());
+        boolean protects = settings.accessHashes().contains(required.hash())
+                || settings.accessHash().equals(required.hash())
+                || edited.origin().endings().stream()
+                        .anyMatch(ending -> ending.hashes().contains(Ending.LOST))
+                || Restriction.in(edited.withSettings(added)).stream()
+                        .anyMatch(restriction -> GuardRule.covers(Protection.of(restriction, "", 0), required, route));
         return protects && present.hasRoutesOf(edited) ? Optional.empty() : Optional.of(advice());
     }
 

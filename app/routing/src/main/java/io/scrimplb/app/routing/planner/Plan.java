@@ -3,15 +3,18 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -48,6 +52,7 @@ public final class Plan {
     private final SortedMap<String, MergedApplication> applications;
     private final RouteAssignment routes;
     private final Inheritance inheritance;
+    private final Guards guards;
     private final List<Guard> guardChanges;
     private final Findings findings;
     private final Listeners listeners;
@@ -64,10 +69,11 @@ public final class Plan {
         this.applications = decisions.applications();
         this.routes = decisions.routes();
         this.inheritance = decisions.inheritance();
+        this.guards = decisions.guards();
         this.guardChanges = List.copyOf(guardChanges);
         this.findings = decisions.findings();
         listeners = new Listeners(settings, routes, findings);
-        upstreams = new Upstreams(settings, listeners, findings, now);
+        upstreams = new Upstreams(settings, listeners, findings);
 
         List<UpstreamSpec> specs = new ArrayList<>();
         for (MergedApplication application : applications.values()) {
@@ -84,30 +90,75 @@ public final class Plan {
                         application,
                         routes.hostsOf(application.name()),
                         findings);
-                UpstreamSpec upstream = logins.bind(upstreams.build(application));
+                UpstreamSpec upstream =
+                        logins.bind(withClosedDefaults(upstreams.build(application, maintenance(application, now))));
                 boolean sharesServer =
                         routes.routesOf(application.name()).stream().anyMatch(routes::sharesServer);
                 specs.add(sharesServer ? upstream.with(new SharedServer()) : upstream);
             }
         }
         spec = listeners.toSpec(
-                specs, name -> !settings.knowsProtection() || lacksDefaults(name) || admitsLostProxy(name));
+                specs,
+                name -> !settings.knowsProtection()
+                        || lacksGuards(name)
+                        || lacksDefaults(name)
+                        || admitsLostProxy(name));
 
         statuses = describeApplications();
         problems = findings.all();
-        closedRoutes = routes.reopenable(admission.accepted(), inheritance);
+        closedRoutes = new ClosedRoutes(decisions, settings.policy().claims().tls()).describe();
         outdated = routes.outdated(admission.accepted());
     }
 
-    /** Returns whether an application answers 503 because it lacks access filters that all applications should have. */
+    /** Maintenance stays with a route whose application is renamed. */
+    private Optional<MaintenanceSpec> maintenance(MergedApplication application, Instant now) {
+        SharedConfig shared = settings.policy().shared();
+        Optional<MaintenanceSpec> own = shared.application(application.name()).maintenance(now);
+        Optional<String> former = routes.routesOf(application.name()).stream()
+                .flatMap(route -> guards.of(route).offline().stream())
+                .map(Guard.Mark::application)
+                .filter(name -> own.isEmpty() && routes.routesOf(name).isEmpty())
+                .filter(name -> shared.application(name).maintenance(now).isPresent())
+                .findFirst();
+        former.ifPresent(
+                name -> findings.add(application, RegistryProblem.OFFLINE_UNDER_FORMER_NAME.of(arg("former", name))));
+        return own.or(() -> former.flatMap(name -> shared.application(name).maintenance(now)));
+    }
+
+    /** Returns whether an application answers 503 because a lost guard might have closed it. */
+    public boolean lacksGuards(String name) {
+        return !settings.knowsGuards()
+                && application(name)
+                        .map(MergedApplication::first)
+                        .filter(first -> !first.onlyRedirects()
+                                && first.restrictions(settings.policy()).stream()
+                                        .noneMatch(
+                                                own -> first.routes().stream().allMatch(own::closes)))
+                        .isPresent();
+    }
+
+    /** Returns whether an application answers 503 because it lacks a filter that all requests should meet. */
     public boolean lacksDefaults(String name) {
+        return missingDefaults(name).anyMatch(missing -> !missing.coverage().namesPaths());
+    }
+
+    /** Returns the filters that all applications should have, and that this one lacks. */
+    public Stream<Restriction> missingDefaults(String name) {
         ApplicationDefaults defaults = settings.policy().claims().defaults();
-        return !settings.missingDefaults().isEmpty()
-                && !application(name)
-                        .map(application ->
-                                defaults.accessHashes(application.first().application()))
-                        .orElse(List.of())
-                        .containsAll(settings.missingDefaults());
+        return settings.missingDefaults().stream()
+                .filter(missing -> application(name).stream()
+                        .noneMatch(application -> defaults.accessHashes(
+                                        application.first().application())
+                                .contains(missing.hash())));
+    }
+
+    private UpstreamSpec withClosedDefaults(UpstreamSpec upstream) {
+        return upstream.withOnly(Stream.concat(
+                        missingDefaults(upstream.name())
+                                .filter(missing -> missing.coverage().namesPaths())
+                                .map(AccessRule::closing),
+                        upstream.filters().stream())
+                .toList());
     }
 
     /** Returns whether an application answers 503 because it would admit every client of a proxy that is no longer trusted. */
@@ -153,6 +204,16 @@ public final class Plan {
     /** Returns the filters that applications inherit, by name. */
     public Map<String, List<InheritedFilter>> inherited() {
         return Collections.unmodifiableMap(inheritance.inherited());
+    }
+
+    /** Returns the applications that inherit from closed routes, by the host and path of each such route. */
+    public Map<String, Set<String>> closedHeirs() {
+        Map<String, Set<String>> heirs = new HashMap<>();
+        closedRoutes
+                .keySet()
+                .forEach(route -> heirs.computeIfAbsent(route.host() + route.path(), first -> new HashSet<>())
+                        .addAll(inheritance.closedBy(route)));
+        return heirs;
     }
 
     public List<OutdatedDefinition> outdated() {
@@ -242,7 +303,7 @@ public final class Plan {
 
     /** Returns the applications to announce to parent load balancers, sorted by name. */
     public List<ExportedUpstream> served() {
-        var exports = new ExportedUpstreams(settings.policy(), routes, upstreams);
+        var exports = new ExportedUpstreams(settings.policy(), routes, guards, upstreams);
         return spec.upstreams().stream()
                 .flatMap(upstream ->
                         application(upstream.name()).map(application -> exports.of(application, upstream)).stream())
@@ -251,7 +312,7 @@ public final class Plan {
 
     /** Returns placeholders for the closed routes, which parent load balancers must not send elsewhere either. */
     public List<Application> closed() {
-        return new ExportedUpstreams(settings.policy(), routes, upstreams).closed();
+        return new ExportedUpstreams(settings.policy(), routes, guards, upstreams).closed();
     }
 
     /** Returns how the lease with the given ID, which defines the named application, is served. */
@@ -288,6 +349,10 @@ public final class Plan {
 
     Admission admission() {
         return admission;
+    }
+
+    Guards guards() {
+        return guards;
     }
 
     Inheritance inheritance() {

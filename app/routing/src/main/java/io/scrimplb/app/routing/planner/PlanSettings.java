@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -12,7 +13,8 @@ import java.util.Set;
  *     io.scrimplb.app.model.application.Branch#path}
  * @param unreachable the endpoints of absent members that did not accept a connection
  * @param knowsProtection false if this load balancer may lack access filters that its cluster has. All routes then answer 503
- * @param missingDefaults see {@link DefaultsCheck#missingHashes}. An application that lacks one of them answers 503
+ * @param knowsGuards false if saved guards are lost. Only the applications that restrict all requests are then served
+ * @param missingDefaults see {@link DefaultsCheck#missing}. An application that lacks one answers its requests with 503
  * @param lostProxies see {@link DefaultsCheck#lostProxies}. An application that admits one of them answers 503
  */
 public record PlanSettings(
@@ -22,5 +24,6 @@ public record PlanSettings(
         Set<String> ownCluster,
         Set<InetSocketAddress> unreachable,
         boolean knowsProtection,
-        Set<String> missingDefaults,
+        boolean knowsGuards,
+        List<Restriction> missingDefaults,
         List<String> lostProxies) {}

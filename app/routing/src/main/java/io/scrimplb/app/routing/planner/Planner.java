@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Decides what a load balancer serves. The package description lists the steps. */
 public final class Planner {
@@ -28,6 +29,7 @@ public final class Planner {
             SortedMap<String, MergedApplication> applications,
             RouteAssignment routes,
             Inheritance inheritance,
+            Guards guards,
             List<Guard> guardChanges,
             Findings findings) {}
 
@@ -91,14 +93,13 @@ public final class Planner {
         var admission = new Admission(settings, findings);
         definitions.forEach(admission::judge);
 
-        var guards = new Guards(storedGuards, settings.policy());
-        guards.liftForOverrides();
+        var guards = new Guards(storedGuards, settings.policy(), admission.accepted());
         List<Admission.Refusal> refusals = new ArrayList<>(admission.refused());
         Map<String, List<Candidate>> byName = new HashMap<>();
         for (Candidate candidate :
                 admission.accepted().stream().sorted(Candidate.ORDER).toList()) {
             if (guards.reserve(candidate)) {
-                guards.liftFor(candidate);
+                guards.applyEndingsOf(candidate);
                 byName.computeIfAbsent(candidate.name(), name -> new ArrayList<>())
                         .add(candidate);
             } else {
@@ -124,12 +125,17 @@ public final class Planner {
         routes.assign(applications.values());
         routes.recordSharedServers(admission.accepted());
         routes.close(refusals);
-        var inheritance = new Inheritance(settings.policy(), routes, findings);
-        for (MergedApplication heir : inheritance.apply()) {
-            applications.put(heir.name(), heir);
-            routes.replace(heir);
+        Consumer<MergedApplication> update = changed -> {
+            applications.put(changed.name(), changed);
+            routes.replace(changed);
+        };
+        routes.closePaths().forEach(update);
+        var inheritance = new Inheritance(settings.policy(), routes, guards, findings);
+        inheritance.apply().forEach(update);
+        for (String name : settings.policy().shared().closed(now)) {
+            routes.routesOf(name).forEach(route -> guards.recordOffline(route, name));
         }
-        return new Decisions(admission, applications, routes, inheritance, guards.changes(now), findings);
+        return new Decisions(admission, applications, routes, inheritance, guards, guards.changes(), findings);
     }
 
     /**
@@ -141,7 +147,8 @@ public final class Planner {
         Map<Candidate, Problem> heldBack = new IdentityHashMap<>(named.size());
         for (Candidate candidate : named) {
             for (Route route : candidate.routes()) {
-                guards.obstacle(candidate, route)
+                guards.loss(candidate, route)
+                        .filter(required -> !candidate.onlyRedirects())
                         .ifPresent(required -> heldBack.putIfAbsent(
                                 candidate,
                                 RegistryProblem.PROTECTION_DIFFERS.of(
@@ -151,14 +158,25 @@ public final class Planner {
                                         arg("holder", required.application()),
                                         arg("protection", required.protection()),
                                         arg("advice", guards.adviceOnAge(candidate, route)),
-                                        arg("offered", ProtectionText.of(candidate.protections())))));
+                                        arg(
+                                                "offered",
+                                                ProtectionText.of(
+                                                        candidate.offer().protections())))));
             }
         }
         if (heldBack.size() == named.size()) {
-            return named;
+            // A definition that has lost only some paths can serve the others.
+            List<Candidate> usable = named.stream()
+                    .filter(candidate -> candidate.routes().stream()
+                            .allMatch(route -> guards.obstacle(candidate, route).isEmpty()))
+                    .toList();
+            if (usable.isEmpty()) {
+                return named;
+            }
+            usable.forEach(heldBack::remove);
         }
         heldBack.forEach((candidate, problem) -> {
-            if (!candidate.isDormant() && !candidate.source().isAbsent()) {
+            if (candidate.isPresent()) {
                 findings.add(candidate.definition(), problem);
             }
         });

@@ -3,9 +3,9 @@ package io.scrimplb.app.routing.planner;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.routing.planner.Guard.Protection;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -17,6 +17,9 @@ final class ProtectionText {
 
     /** Maximum number of users, and of networks, that are named for one filter. The others are counted. */
     private static final int MAX_ADMITTED = 200;
+
+    /** Maximum number of filters that one message describes. */
+    private static final int MAX_DESCRIBED = 8;
 
     private ProtectionText() {}
 
@@ -43,19 +46,37 @@ final class ProtectionText {
                         + Problem.listed(names, MAX_ADMITTED) + ".";
     }
 
-    /** Describes the filters of a guard or a definition, each with the newest place that defines it. */
+    /** Describes the filters of a guard or a definition, each with its layer. */
     static String of(List<Protection> protections) {
         if (protections.isEmpty()) {
             return "no protection";
         }
-        return protections.stream()
-                .filter(protection -> protections.stream()
-                        .noneMatch(other ->
-                                other.hash().equals(protection.hash()) && other.timeMillis() > protection.timeMillis()))
-                .map(protection -> (protection.summary().isEmpty() ? "access filters" : protection.summary()) + " from "
-                        + place(protection) + outerSettings(protection))
+        return UntrustedText.printable(protections.stream()
+                .map(entry -> entry.restriction().summary() + place(entry))
                 .distinct()
-                .collect(Collectors.joining(" and "));
+                .limit(MAX_DESCRIBED)
+                .collect(Collectors.joining(" and ")));
+    }
+
+    /** Returns the sentence that says how a definition can give up lost protection for a URL. */
+    static String wayOut(Definition definition, List<Protection> lost, String url) {
+        String reopen = "run 'scrimp reopen " + QuotedText.forShell(url) + "'";
+        if (lost.stream().allMatch(GuardRule::yieldsToPublic)) {
+            return "If you meant that, " + definition.publicAdvice() + ". You can also " + reopen + ".";
+        }
+        boolean ofConsole = lost.stream().anyMatch(entry -> entry.layer() == Layer.OVERRIDE);
+        return "If you meant that, " + reopen + "; the key 'public' does not end protection that was set "
+                + (ofConsole ? "in the console." : "while it already stood.");
+    }
+
+    /** Returns how to accept a definition's file although it is older than a guard, or else an empty string. */
+    static String olderFile(Definition definition) {
+        Origin origin = definition.application().origin();
+        boolean needsReload =
+                origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
+        return needsReload || origin.kind() == Origin.Kind.FILE
+                ? olderFile(origin.id(), definition.source().machine(), needsReload)
+                : " It is older than the definition that was served.";
     }
 
     /** Returns the sentences that say how to accept a restored file, each preceded by a space. */
@@ -65,33 +86,12 @@ final class ProtectionText {
                 + " on " + machine + ".";
     }
 
-    private static String outerSettings(Protection protection) {
-        return protection.protectedBy().stream()
-                .map(setting -> switch (setting) {
-                    case DOCKER_CONSTRAINT -> " and docker.constraint";
-                    case DOCKER_ENTRYPOINTS -> " and docker.entrypoints";
-                    case DOCKER_MIDDLEWARES -> " and docker.middlewares";
-                    case CONFIGURATION_FILE -> " and the configuration file";
-                })
-                .collect(Collectors.joining());
-    }
-
-    /** Reads a {@link Definition#identity}. */
-    private static String place(Protection protection) {
-        if (protection.layer() == Guard.Layer.DEFINITION && protection.source().equals(Guard.UNREADABLE)) {
-            return "a saved record that cannot be read";
-        }
-        String[] identity = protection.source().split(" ", 3);
-        if (protection.layer() == Guard.Layer.OVERRIDE || identity.length < 3) {
-            return "the console or 'scrimp add'";
-        }
-        String id = UntrustedText.printable(identity[2]);
-        return switch (Origin.Kind.valueOf(identity[1])) {
-            case DOCUMENT -> "the console";
-            case CONFIGURATION -> "the configuration of " + identity[0];
-            case FILE -> id + " on " + identity[0];
-            case CONTAINER -> "the labels of " + id + " on " + identity[0];
-            case LEASE -> "a server's own announcement";
+    private static String place(Protection entry) {
+        return switch (entry.layer()) {
+            case DEFINITION, ENVIRONMENT -> entry.configMillis() == 0 ? "" : " from the configuration file";
+            case TRAEFIK -> " from Traefik's labels";
+            case CONSTRAINT -> " from docker.constraint";
+            case OVERRIDE -> " from the console or 'scrimp add'";
         };
     }
 }

@@ -177,11 +177,11 @@ public enum RegistryProblem implements ProblemCode {
             "To serve {version}, run '{promote}' on a load balancer.")),
 
     // Guards, and routes that are closed.
-    PROTECTION_DIFFERS(
-            leftOut(
-                    "{source} is left out, because {guarded} was served for {holder} with {protection}, but it has {offered}.{advice}",
-                    "Give it the same protection. To move the application with its protection, edit {holder} in the console and choose"
-                            + " the new machine. To give up the protection, stop the protected definition, and then run 'scrimp reopen {url}'.")),
+    PROTECTION_DIFFERS(leftOut(
+            "{source} is left out, because {guarded} was served for {holder} with {protection}, but it has {offered}.{advice}",
+            "Give it the same protection. To move the application with its protection, edit {holder} in the console and choose"
+                    + " the new machine. To give up the protection, replace it with 'public: true' in every definition. Or stop the"
+                    + " protected definition, and then run 'scrimp reopen {url}'.")),
     TOO_MANY_GUARDS(
             notRouted(
                     "The definition is refused, because the load balancer already guards {limit} protected routes.",
@@ -202,6 +202,21 @@ public enum RegistryProblem implements ProblemCode {
             "Some requests for {name} get 503",
             "The protected route {url} of {holder} is closed, and so are the requests that {name} rewrites to its paths.",
             "Define {holder} again, or run 'scrimp reopen {url}' to open the route.")),
+    PATHS_CLOSED(error(
+            Subject.APPLICATION,
+            "Some paths of {name} are closed",
+            "Requests for {paths} get 503, because {url} was served with {protection}, which is missing now.{advice}",
+            "Put the protection back. {remedy}")),
+    PUBLIC_HAS_NO_EFFECT(warning(
+            Subject.APPLICATION,
+            "{name} is not public",
+            "It says 'public: true', but its own filters still apply to all requests, and it would inherit nothing.",
+            "Delete the key 'public', or else the protection beside it.")),
+    OFFLINE_UNDER_FORMER_NAME(warning(
+            Subject.APPLICATION,
+            "{name} is offline for maintenance",
+            "It has a route of {former}, which is in maintenance.",
+            "To end that, run 'scrimp remove {former}' on a load balancer.")),
     INHERITED_PROTECTION_UNKNOWN(notRouted(
             "The application inherits {protection} from {holder}, which has lost it at {url}. The requests that it"
                     + " would have met get 503.",
@@ -259,8 +274,7 @@ public enum RegistryProblem implements ProblemCode {
                     "If the container replaces {holder}, {removal}. Otherwise, give one of them another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
             "{guarded} was served for {holder} with {protection}, and this definition has {offered}.{advice}",
-            "Give it the same protection, including any password hash. To serve it as it is, whether that is public or protected in another way,"
-                    + " run 'scrimp reopen {url}'.")),
+            "Put the protection back. {remedy}")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     HOST_PASSED_THROUGH(lostClaim(
@@ -287,6 +301,10 @@ public enum RegistryProblem implements ProblemCode {
             "The application and the load balancer cannot both use port {port} on the same machine.",
             "Change one of the two ports.")),
     ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
+
+    ADD_NEEDS_UPGRADE(notAdded(
+            "The load balancer {balancer} runs an earlier build, which refuses the key 'public'.",
+            "Upgrade {balancer} first.")),
 
     // Problems with members and listeners.
     BACKEND_MISSING(warning(

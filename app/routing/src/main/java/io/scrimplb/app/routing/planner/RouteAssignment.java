@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
@@ -24,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -48,7 +48,13 @@ final class RouteAssignment {
     private final SortedMap<Route, String> closed = new TreeMap<>(Route.ORDER);
 
     /** The routes that a guard keeps from an application, each with the definition of that application. */
-    private final Map<Route, Candidate> heldBack = new HashMap<>();
+    private final Map<Route, Candidate> heldBack = new TreeMap<>(Route.ORDER);
+
+    /** The served routes that have lost protection: for some paths, or to a redirect. */
+    private final SortedMap<Route, Guards.Requirement> lacking = new TreeMap<>(Route.ORDER);
+
+    /** The rules that close the paths whose protection is lost, by the name of their application. */
+    private final Map<String, List<AccessRule>> closedPaths = new HashMap<>();
 
     /** The guarded routes that no application serves with their protection. */
     private final SortedMap<Route, Guards.Requirement> unserved = new TreeMap<>(Route.ORDER);
@@ -96,6 +102,7 @@ final class RouteAssignment {
                     won.add(route);
                     served.put(route, application);
                     occupy(route);
+                    guards.loss(first, route).ifPresent(required -> lacking.put(route, required));
                     guards.recordServed(route, application, absent);
                 }
             }
@@ -137,7 +144,7 @@ final class RouteAssignment {
     }
 
     /** Returns the applications that rewrite paths on a host that the route also serves. */
-    private Stream<MergedApplication> rewritingBeside(Route route) {
+    Stream<MergedApplication> rewritingBeside(Route route) {
         Stream<String> covered = route.host().startsWith("*")
                 ? rewriting.keySet().stream().filter(host -> Claims.covers(route.host(), host))
                 : Stream.empty();
@@ -256,9 +263,71 @@ final class RouteAssignment {
                 arg("guarded", required.route().equals(route) ? "that route" : tls.url(required.route())),
                 arg("holder", required.application()),
                 arg("protection", required.protection()),
-                arg("offered", ProtectionText.of(candidate.protections())),
+                arg("offered", ProtectionText.of(candidate.offer().protections())),
                 arg("advice", guards.adviceOnAge(candidate, route)),
-                arg("url", tls.url(route))));
+                arg("remedy", ProtectionText.wayOut(candidate.definition(), required.lost(), tls.url(route)))));
+    }
+
+    /** Closes the paths whose protection a served application has lost, and returns the applications that change. */
+    List<MergedApplication> closePaths() {
+        Map<String, Map<Restriction, List<Route>>> lost = new TreeMap<>();
+        lacking.forEach((route, required) -> {
+            MergedApplication application = Objects.requireNonNull(served.get(route));
+            if (application.first().onlyRedirects()) {
+                unserved.put(route, required);
+                return;
+            }
+            Map<Restriction, List<Route>> routes =
+                    lost.computeIfAbsent(application.name(), name -> new LinkedHashMap<>());
+            if (routes.isEmpty()) {
+                reportClosedPaths(application, required);
+            }
+            required.lost()
+                    .forEach(entry -> routes.computeIfAbsent(entry.restriction(), first -> new ArrayList<>())
+                            .add(route));
+        });
+        List<MergedApplication> changed = new ArrayList<>();
+        lost.forEach((name, restrictions) -> {
+            List<AccessRule> rules = new ArrayList<>();
+            restrictions.forEach((restriction, routes) -> {
+                List<String> hosts = routes.stream().map(Route::host).distinct().toList();
+                AccessRule.closing(restriction, name, Optional.of(routes.get(0)))
+                        .within(Conditions.of(hosts.size() == hostsOf(name).size() ? List.of() : hosts, List.of()))
+                        .forEach(rules::add);
+            });
+            closedPaths.put(name, rules);
+            MergedApplication application =
+                    Objects.requireNonNull(served.get(routesOf(name).get(0)));
+            changed.add(application.withFilters(Stream.concat(
+                            rules.stream().map(AccessRule::filter), application.first().settings().filters().stream())
+                    .toList()));
+        });
+        return changed;
+    }
+
+    private void reportClosedPaths(MergedApplication application, Guards.Requirement required) {
+        Candidate first = application.first();
+        String url = tls.url(required.route());
+        List<String> paths = required.lost().stream()
+                .flatMap(entry -> entry.coverage().names().stream())
+                .distinct()
+                .toList();
+        findings.add(
+                application,
+                RegistryProblem.PATHS_CLOSED.of(
+                        arg("paths", Findings.listed(paths)),
+                        arg("url", url),
+                        arg("protection", required.protection()),
+                        arg("advice", guards.adviceOnAge(first, required.route())),
+                        arg("remedy", ProtectionText.wayOut(first.definition(), required.lost(), url))));
+    }
+
+    List<AccessRule> closedPathsOf(String application) {
+        return closedPaths.getOrDefault(application, List.of());
+    }
+
+    SortedMap<Route, Guards.Requirement> lacking() {
+        return lacking;
     }
 
     /** Closes the routes of refused definitions and of guards, unless they are served. Call this after {@link #assign}. */
@@ -270,9 +339,9 @@ final class RouteAssignment {
         }
         invalid.addAll(closed.keySet());
 
-        Map<Route, String> guarded = guards.routes();
-        guarded.keySet().removeAll(served.keySet());
-        for (Route route : guarded.keySet().stream().sorted(Route.ORDER).toList()) {
+        for (Route route : guards.routes().stream()
+                .filter(guarded -> !served.containsKey(guarded))
+                .toList()) {
             boolean wanted = heldBack.containsKey(route) || invalid.contains(route);
             boolean covered = !wanted
                     && fallback(route)
@@ -283,9 +352,17 @@ final class RouteAssignment {
             }
             // A guard alone opens no port.
             if (!covered && (wanted || isOpen(ListenPort.of(route)))) {
-                close(route, Objects.requireNonNull(guarded.get(route)));
+                close(route, guards.of(route).application());
             }
         }
+
+        // A definition can also be held back on a route that has no guard, by those of its other routes.
+        heldBack.forEach((route, candidate) -> {
+            if (!served.containsKey(route) && guards.rivals(route).findAny().isEmpty()) {
+                guards.loss(candidate, route).ifPresent(required -> unserved.putIfAbsent(route, required));
+                close(route, candidate.name());
+            }
+        });
 
         closed.forEach((route, name) -> {
             if (!heldBack.containsKey(route)) {
@@ -394,102 +471,17 @@ final class RouteAssignment {
     /** Returns the files and documents among the candidates that are older than their guards. */
     List<OutdatedDefinition> outdated(List<Candidate> candidates) {
         Set<Origin.Kind> editable = Set.of(Origin.Kind.FILE, Origin.Kind.DOCUMENT);
-        return candidates.stream()
-                .filter(candidate ->
-                        editable.contains(candidate.application().origin().kind()))
-                .flatMap(candidate -> guards.outdated(candidate).stream())
-                .toList();
-    }
-
-    /**
-     * Describes the guarded routes that no present definition serves.
-     *
-     * @param candidates all accepted definitions
-     */
-    SortedMap<Route, ClosedRoute> reopenable(List<Candidate> candidates, Inheritance inheritance) {
-        Set<Route> idle = guards.routes().keySet();
-        idle.removeIf(route -> served.containsKey(route) && served.get(route).isPresent());
-        Map<Route, Candidate> claimants = new HashMap<>();
-        for (Candidate candidate : idle.isEmpty() ? List.<Candidate>of() : candidates) {
-            for (Route route : candidate.routes()) {
-                if (guards.obstacle(candidate, route).isPresent()) {
-                    guards.guardsOf(candidate, route)
-                            .forEach(guarded ->
-                                    claimants.merge(guarded, candidate, BinaryOperator.minBy(Candidate.ORDER)));
-                }
+        List<OutdatedDefinition> found = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            if (editable.contains(candidate.application().origin().kind())) {
+                candidate
+                        .routes()
+                        .forEach(route -> guards.outdated(candidate, route)
+                                .forEach(required -> found.add(new OutdatedDefinition(
+                                        candidate.definition(), route, tls.url(route), required))));
             }
         }
-        // A stopped container that holds nobody back is an outage, and not a closed route.
-        idle.removeIf(route -> served.containsKey(route) && !claimants.containsKey(route));
-        SortedMap<Route, ClosedRoute> described = new TreeMap<>(Route.ORDER);
-        List<Route> wildcards = served.keySet().stream()
-                .filter(route -> route.host().startsWith("*"))
-                .sorted(Route.ORDER)
-                .toList();
-        for (Route route : idle) {
-            Guards.Requirement required = guards.requirement(route);
-            Optional<Candidate> next = Optional.ofNullable(claimants.get(route))
-                    .or(() -> fallback(route).map(MergedApplication::first));
-            if (next.filter(covering -> !claimants.containsKey(route)
-                            && covering.name().equals(required.application())
-                            && !closed.containsKey(route))
-                    .isEmpty()) {
-                Optional<Candidate> waiting = next.or(() -> wildcards.stream()
-                        .filter(wildcard -> hides(route, wildcard))
-                        .findFirst()
-                        .map(served::get)
-                        .map(MergedApplication::first));
-                boolean holdsBack = waiting.isPresent()
-                        || !inheritance.closedBy(route).isEmpty()
-                        || invalid.contains(route)
-                        || (sharesServer(route)
-                                && rewritingBeside(route).findAny().isPresent());
-                described.put(
-                        route,
-                        new ClosedRoute(
-                                tls.url(route),
-                                route.host(),
-                                required.application(),
-                                required.protection(),
-                                effect(route, waiting)
-                                        + (inheritance.closedBy(route).isEmpty()
-                                                ? ""
-                                                : " It then no longer protects "
-                                                        + Findings.listed(List.copyOf(inheritance.closedBy(route)))
-                                                        + " either."),
-                                holdsBack));
-            }
-        }
-        return described;
-    }
-
-    /** Returns whether a closed route, such as {@code a.example.com/}, takes requests from {@code *.example.com/api}. */
-    private static boolean hides(Route closed, Route wildcard) {
-        return closed.kind() == wildcard.kind()
-                && closed.port() == wildcard.port()
-                && !closed.host().equals(wildcard.host())
-                && Claims.covers(wildcard.host(), closed.host())
-                && prefixes(wildcard.path()).contains(closed.path());
-    }
-
-    private String effect(Route route, Optional<Candidate> next) {
-        String direct = next.map(candidate -> candidate.isProtected()
-                        ? "it leads to " + candidate.name() + ", which has "
-                                + ProtectionText.of(candidate.protections())
-                        : "it becomes public, and leads to " + candidate.name())
-                .orElse("any application may take it, even without protection");
-        List<String> rewriters = rewritingBeside(route)
-                .map(MergedApplication::name)
-                .distinct()
-                .sorted()
-                .toList();
-        return "Once reopened, " + direct + "."
-                + next.map(candidate ->
-                                ProtectionText.admitted(candidate.settings().filters()))
-                        .orElse("")
-                + (sharesServer(route) && !rewriters.isEmpty()
-                        ? " Its paths are then also served through " + Findings.listed(rewriters) + "."
-                        : "");
+        return found;
     }
 
     private boolean isOpen(ListenPort port) {
@@ -519,6 +511,10 @@ final class RouteAssignment {
 
     SortedMap<Route, String> closed() {
         return closed;
+    }
+
+    boolean isInvalid(Route route) {
+        return invalid.contains(route);
     }
 
     Map<Route, Candidate> heldBack() {

@@ -32,7 +32,6 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -61,22 +60,21 @@ final class Upstreams {
     private final EndpointAddressRules addresses;
     private final Listeners listeners;
     private final Findings findings;
-    private final Instant now;
+
     private final Set<String> withMaintenanceList = new HashSet<>();
 
-    Upstreams(PlanSettings settings, Listeners listeners, Findings findings, Instant now) {
+    Upstreams(PlanSettings settings, Listeners listeners, Findings findings) {
         this.policy = settings.policy();
         this.addresses = settings.addresses();
         this.listeners = listeners;
         this.findings = findings;
-        this.now = now;
     }
 
-    UpstreamSpec build(MergedApplication application) {
+    /** @param maintenance empty unless the application is offline for maintenance */
+    UpstreamSpec build(MergedApplication application, Optional<MaintenanceSpec> maintenance) {
         Candidate first = application.first();
         ApplicationProtocol protocol = first.application().protocol();
-        Optional<MaintenanceSpec> maintenance =
-                policy.shared().application(first.name()).maintenance(now);
+
         ConnectionTerms connection = connection(first);
         List<FilterSpec> filters = filters(first, maintenance);
         connection.hsts().ifPresent(filters::add);

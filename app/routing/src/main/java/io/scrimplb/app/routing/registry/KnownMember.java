@@ -288,4 +288,10 @@ final class KnownMember {
                                 RegistryProblem.ANNOUNCEMENT_INVALID.about(nameOf(member()), arg("reason", reason)))
                         .toList();
     }
+
+    /** Returns whether an absent member is known to have been in the cluster after some time. */
+    boolean wasSeenAfter(Instant time) {
+        Instant lastSeen = absence == null ? null : absence.lastSeen();
+        return lastSeen != null && lastSeen.isAfter(time);
+    }
 }

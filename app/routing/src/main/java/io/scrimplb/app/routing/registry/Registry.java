@@ -1,8 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
@@ -10,6 +13,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.Definition;
@@ -110,7 +114,12 @@ public final class Registry {
     private Consumer<FileDefaults> defaultsListener = entry -> {};
     private FileDefaults ownDefaults;
     private List<FileDefaults> allDefaults = List.of();
+
+    /** The filters for all applications that the last reload would have lost, which is why it was refused. */
+    private List<FileDefaults.Place> refusedLoss = List.of();
+
     private boolean caughtUp = true;
+    private boolean knowsGuards = true;
     private boolean accepting = true;
     private boolean viewed;
     private Instant nextInterfaceRead;
@@ -202,7 +211,8 @@ public final class Registry {
                 ownCluster,
                 Set.copyOf(unreachable),
                 caughtUp,
-                defaults.missingHashes(),
+                knowsGuards,
+                defaults.missing(),
                 defaults.lostProxies());
         Instant now = clock.instant();
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
@@ -514,20 +524,20 @@ public final class Registry {
         guardListener = listener;
     }
 
-    /** Adds guards from disk, from a peer or from {@link #guardChange}. For each route, the latest wins. */
+    /** Adds guards from disk, from a peer or from {@link #guardChange}. They are merged with the known ones. */
     public boolean mergeGuards(Collection<Guard> received) {
         boolean changed = false;
         for (Guard guard : received) {
             Guard known = guards.get(guard.route());
-            if (known == null || Guard.OLDEST_FIRST.compare(known, guard) < 0) {
-                guards.put(guard.route(), guard);
-                changed = true;
-                if (guard.removed()) {
-                    members.absent()
+            Guard merged = known == null ? guard : known.merge(guard);
+            changed |= !merged.equals(known);
+            guards.put(guard.route(), merged);
+            merged.removal()
+                    .filter(removal -> known == null || !known.removal().equals(merged.removal()))
+                    .ifPresent(removal -> members.absent()
+                            .filter(absent -> !absent.wasSeenAfter(Instant.ofEpochMilli(removal.millis())))
                             .forEach(absent -> absent.removeApplications(
-                                    application -> application.name().equals(guard.application())));
-                }
-            }
+                                    application -> application.name().equals(removal.application()))));
         }
         List<Guard> ended = guards.values().stream()
                 .filter(Guard::hasEnded)
@@ -545,6 +555,7 @@ public final class Registry {
     /** Sets this load balancer's entry, from disk or from {@link #defaultsReopening}. */
     public boolean setOwnDefaults(FileDefaults entry) {
         ownDefaults = entry;
+        refusedLoss = List.of();
         return invalidateIf(true);
     }
 
@@ -563,20 +574,49 @@ public final class Registry {
                 own, allDefaults, defaults, policy.shared(), policy.forwarding().trustedProxies());
     }
 
-    /** Returns the error with which other defaults would close the applications, unless they are closed already. */
+    /**
+     * Returns the error with which other defaults would close the applications, unless they are closed already. Until the
+     * next call, {@code scrimp reopen defaults} ends what they lack.
+     */
     public Optional<Problem> lossWith(ApplicationDefaults next) {
         DefaultsCheck present = checkDefaults();
-        return present.error().isPresent()
-                ? Optional.empty()
-                : checkDefaults(present.entry(clock.instant()), next.with(policy.shared()))
-                        .loss();
+        DefaultsCheck trial = checkDefaults(present.entry(clock.instant()), next.with(policy.shared()));
+        refusedLoss = present.error().isPresent() ? List.of() : trial.lost();
+        return trial.loss().filter(loss -> !refusedLoss.isEmpty());
+    }
+
+    /** Returns this load balancer's entry for the filters of all applications. */
+    public FileDefaults ownDefaults() {
+        plan();
+        return ownDefaults;
+    }
+
+    /** Returns that entry once the console has ended some of the shared filters. */
+    public FileDefaults ownDefaultsAfter(Ending ending) {
+        plan();
+        return checkDefaults().entryAfter(ending, clock.instant());
+    }
+
+    /** Returns that entry with the endings of an earlier one. */
+    public FileDefaults ownDefaultsWithEndingsOf(FileDefaults earlier) {
+        return checkDefaults().entryWithEndingsOf(earlier, clock.instant());
+    }
+
+    /** Returns the guards that change when the console ends protection of an application; see {@link InquiryAnswer#ending}. */
+    public List<Guard> guardsAfter(String name, boolean ofOverride, Ending ending) {
+        return new InquiryAnswer(plan(), Source.ofStaticBackends("")).ending(name, ofOverride, ending, guards.values());
+    }
+
+    public Optional<Guard> guardOf(Route stored) {
+        return Optional.ofNullable(guards.get(stored));
     }
 
     private List<Problem> problemsOfDefaults(Plan current) {
         DefaultsCheck check = checkDefaults();
         List<Problem> problems = new ArrayList<>(check.error().stream().toList());
         current.applications().stream()
-                .filter(application -> current.lacksDefaults(application.name()))
+                .filter(application ->
+                        current.lacksDefaults(application.name()) || current.lacksGuards(application.name()))
                 .forEach(application -> problems.add(RoutingProblem.CLOSED_WITH_BALANCER.about(application.name())));
         current.applications().stream()
                 .filter(application -> current.admitsLostProxy(application.name()))
@@ -591,12 +631,18 @@ public final class Registry {
     public Optional<DefaultsCheck.Reopening> defaultsReopening(Member member) {
         return members.find(member)
                 .filter(KnownMember::isSelf)
-                .flatMap(self -> checkDefaults().reopening(clock.instant()));
+                .flatMap(self -> checkDefaults().reopening(refusedLoss, clock.instant()));
     }
 
     /** Sets whether this load balancer has ever had the shared state of its cluster. If not, all routes are closed. */
     public boolean setCaughtUp(boolean next) {
         caughtUp = next;
+        return invalidateIf(true);
+    }
+
+    /** Sets whether the saved guards were complete, or have been made so. */
+    public boolean setKnowsGuards(boolean next) {
+        knowsGuards = next;
         return invalidateIf(true);
     }
 
@@ -642,14 +688,28 @@ public final class Registry {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
             Plan trial = planWith(wanted, answer);
-            List<String> obstacles = answer.obstacles(wanted, trial);
+            List<String> obstacles = wanted.options().settings().values().containsKey(SettingsSchema.PUBLIC.name())
+                    ? obstacleToPublic().map(List::of).orElseGet(() -> answer.obstacles(wanted, trial))
+                    : answer.obstacles(wanted, trial);
             return new Placement(
                     inquiry.number(),
                     obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
                     answer.newlyGuarded(wanted.name(), trial, guards.values()).stream()
                             .toList(),
-                    obstacles);
+                    obstacles.isEmpty() ? answer.otherProtection(wanted.name(), trial) : obstacles);
         });
+    }
+
+    /** Returns why the key {@code public} cannot be used yet, if a load balancer would refuse it. */
+    public Optional<String> obstacleToPublic() {
+        return members.present()
+                .filter(known -> !known.isBackend() && !known.isSelf())
+                .filter(known -> !known.announcement().programVersion().isEmpty()
+                        && !known.announcement().knowsPublic())
+                .findFirst()
+                .map(known -> RegistryProblem.ADD_NEEDS_UPGRADE
+                        .of(arg("balancer", KnownMember.nameOf(known.member())))
+                        .details());
     }
 
     /** Returns why the application of a shared document could not be served if it were saved now. */
@@ -689,7 +749,8 @@ public final class Registry {
                         List.of(),
                         origin.consulted(),
                         origin.configMillis(),
-                        origin.attribution()));
+                        origin.attribution(),
+                        wanted.origin().endings()));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);

@@ -43,8 +43,8 @@ class DefaultsCheckTest {
     private boolean serves() {
         own = check().entry(NOW);
         assertThat(check().entry(NOW)).as("a second plan changes nothing").isEqualTo(own);
-        assertThat(check().error().isEmpty()).isEqualTo(check().missingHashes().isEmpty());
-        return check().missingHashes().isEmpty();
+        assertThat(check().error().isEmpty()).isEqualTo(check().missing().isEmpty());
+        return check().missing().isEmpty();
     }
 
     private boolean servesWithFile(String path, String json, long time) {
@@ -116,10 +116,10 @@ class DefaultsCheckTest {
     void reopeningSaysWhatThenHolds() {
         servesWithFile("a", ALLOW, 5);
         servesWithFile("a", OPEN, 3);
-        assertThat(check().reopening(NOW).orElseThrow().effect()).contains("become public");
+        assertThat(check().reopening(List.of(), NOW).orElseThrow().effect()).contains("become public");
 
         servesWithFile("a", OTHER_ALLOW, 4);
-        assertThat(check().reopening(NOW).orElseThrow().effect())
+        assertThat(check().reopening(List.of(), NOW).orElseThrow().effect())
                 .contains("Networks admitted: 198.51.100.0/24.")
                 .doesNotContain("public");
     }
@@ -169,7 +169,7 @@ class DefaultsCheckTest {
                 .isFalse();
 
         FileDefaults closed = own;
-        own = check().reopening(NOW).orElseThrow().entry();
+        own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
         assertThat(servesWithFile("a", OPEN, 6)).isTrue();
 
@@ -233,11 +233,11 @@ class DefaultsCheckTest {
         continueOnASecondLoadBalancer();
 
         assertThat(serves()).isFalse();
-        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1, 0);
+        own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1, 1, 1, List.of());
         assertThat(serves()).as("although it was reopened earlier").isFalse();
         assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
         assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
-        own = check().reopening(NOW).orElseThrow().entry();
+        own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
     }
 
@@ -286,11 +286,11 @@ class DefaultsCheckTest {
     @Test
     void aLaterFileWithOnlySomeOfTheLostFiltersServesOnlyOnceReopened() {
         servesWithFile("a", "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}", 5);
-        assertThat(check().reopening(NOW)).isEmpty();
+        assertThat(check().reopening(List.of(), NOW)).isEmpty();
 
         assertThat(servesWithFile("b", ALLOW, 6)).isFalse();
 
-        own = check().reopening(NOW).orElseThrow().entry();
+        own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
     }
 
@@ -305,7 +305,8 @@ class DefaultsCheckTest {
     @Test
     void newFiltersBindAPeerThatHasRemovedItsOwnEvenIfTheClockIsBehind() {
         long stamp = NOW.toEpochMilli() + 500;
-        var peer = new FileDefaults("id2", "lb2", List.of(), stamp, List.of(), Optional.empty(), stamp, 0);
+        var peer = new FileDefaults(
+                "id2", "lb2", List.of(), stamp, List.of(), Optional.empty(), stamp, stamp, stamp, List.of());
         table = List.of(peer);
         servesWithFile("a", ALLOW, 1);
         continueOnASecondLoadBalancer();

@@ -542,16 +542,13 @@ class GuardSuccessionTest {
 
         assertThat(Definitions.answer(peer.backend("two", ADMIN).registry.spec(), URL))
                 .isEqualTo("503");
-        assertThat(cluster.guards).isSortedAccordingTo(Guard.OLDEST_FIRST);
     }
 
     @Test
-    void ofTwoSimultaneousChangesTheOneThatKeepsTheGuardWins() {
+    void aGuardWithoutEntriesEndsNothing() {
         serveAndRemove("one", ADMIN);
-        Guard kept = cluster.guards.get(0);
 
-        cluster.registry.mergeGuards(List.of(
-                new Guard(kept.route(), "admin", List.of(), false, false, kept.stampMillis(), kept.replacedMillis())));
+        cluster.registry.mergeGuards(List.of(Guard.of(cluster.guards.get(0).route(), List.of())));
 
         assertThat(answer()).isEqualTo("503");
     }

@@ -37,7 +37,8 @@ class PlannerTest {
                 Set.of(),
                 Set.of(),
                 true,
-                Set.of(),
+                true,
+                List.of(),
                 lostProxies);
         var versions = new RolloutInput(Map.of(), false, true, NOW);
         return Planner.plan(List.of(definition), settings, versions, List.of(), NOW, maxRounds);

@@ -1,5 +1,9 @@
 package io.scrimplb.app.hosting.announce;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.deploy.Deploys;
@@ -7,8 +11,12 @@ import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Consent;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.application.Restriction;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
@@ -18,8 +26,10 @@ import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
+import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -97,11 +107,51 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
      *     destination set earlier by {@code scrimp deploy}
      * @param notes one line for each way in which the file differs from what the user typed
+     * @param consent which protection of the named application the change ends
      */
     public record Change(
-            String name, ApplicationFile before, ApplicationFile after, boolean setsTarget, List<String> notes) {
+            String name,
+            ApplicationFile before,
+            ApplicationFile after,
+            boolean setsTarget,
+            List<String> notes,
+            Consent consent) {
         Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
-            this(name, before, after, setsTarget, List.of());
+            this(name, before, after, setsTarget, List.of(), Consent.NONE);
+        }
+
+        public Change with(Consent given) {
+            return new Change(name, before, after, setsTarget, notes, given);
+        }
+
+        /** Returns the change that takes this one back, with the protection that it has added. */
+        Change reversed() {
+            return new Change(name, after, before, false).with(Consent.REMOVED);
+        }
+
+        Ending ending() {
+            List<Application> former = before.endpoints(name);
+            List<Application> next = after.endpoints(name);
+            long millis = former.stream()
+                    .mapToLong(old -> old.origin().timeMillis())
+                    .reduce(System.currentTimeMillis(), Math::max);
+            // Removing an application ends nothing.
+            return (next.isEmpty() ? Consent.NONE : consent).toEnding(settingsOf(former), settingsOf(next), millis);
+        }
+
+        private static SettingsLayer settingsOf(List<Application> endpoints) {
+            return endpoints.isEmpty()
+                    ? SettingsLayer.NONE
+                    : endpoints.get(0).options().settings();
+        }
+
+        /** Returns the applications of the new file, as the load balancers will see them. */
+        List<Application> announced() {
+            return after.applications().stream().map(this::withEnding).toList();
+        }
+
+        private Application withEnding(Application application) {
+            return application.name().equals(name) ? application.withEnding(ending()) : application;
         }
 
         /** Returns the applications that either version of the file defines, beginning with the named one. */
@@ -118,7 +168,8 @@ public final class ApplicationChanges implements MembershipEvents {
                     .distinct()
                     .filter(applicationName -> !Application.haveSameContent(
                             after.endpoints(applicationName), before.endpoints(applicationName)))
-                    .map(applicationName -> after.endpoints(applicationName).get(0))
+                    .map(applicationName ->
+                            withEnding(after.endpoints(applicationName).get(0)))
                     .toList();
         }
 
@@ -197,6 +248,9 @@ public final class ApplicationChanges implements MembershipEvents {
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private volatile BiConsumer<List<Application>, List<Application>> editListener = (before, after) -> {};
     private long lastNumber;
+
+    /** The name of the load balancer that got the last inquiry. */
+    private String lastAsked = "";
 
     ApplicationChanges(
             ApplicationFiles files,
@@ -292,7 +346,32 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param settings see {@link ApplicationFile#with}
      * @throws IllegalArgumentException if the result is invalid; the message has one line per error
      */
-    public Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
+    public synchronized Change plan(ApplicationFlag flag, ObjectNode settings, Consent consent)
+            throws RefusedException {
+        Change typed = plan(flag, settings).with(consent);
+        String key = SettingsSchema.PUBLIC.name();
+        Application edited = typed.after().endpoints(typed.name()).get(0);
+        List<Restriction> had = typed.before().endpoints(typed.name()).stream()
+                .limit(1)
+                .flatMap(old -> Restriction.in(old).stream())
+                .toList();
+        List<Restriction> has = Restriction.in(edited);
+        boolean saysPublic = SettingsSchema.saysPublic(edited.options().settings());
+        boolean opens = consent != Consent.NONE && !saysPublic && !had.isEmpty() && has.isEmpty();
+        boolean protects = saysPublic && !had.containsAll(has);
+        if (settings.has(key) || !(opens || protects)) {
+            return typed;
+        }
+        // The key also keeps an application from inheriting, which the user has asked neither to begin nor to end.
+        if (!ask(Inquiry.Question.ADDING, typed.withEnding(edited)).notes().isEmpty()) {
+            return typed;
+        }
+        ObjectNode completed = settings.deepCopy().set(key, opens ? BooleanNode.TRUE : NullNode.getInstance());
+        return plan(flag, completed).with(consent);
+    }
+
+    /** Prepares a change that sets exactly the given keys, and ends no protection. */
+    Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
         String name = ApplicationVersion.nameIn(flag.name());
         Optional<ApplicationFile> present = file(name);
         boolean setsTarget = !flag.target().isEmpty();
@@ -329,7 +408,8 @@ public final class ApplicationChanges implements MembershipEvents {
                 .withMissingDirsAllowed();
         String note = change.name() + " follows the container " + container.get() + " instead of the host name "
                 + typed.host() + ", so requests wait while it is re-created";
-        return checked(new Change(change.name(), change.before(), after, change.setsTarget(), List.of(note)));
+        return checked(
+                new Change(change.name(), change.before(), after, change.setsTarget(), List.of(note), Consent.NONE));
     }
 
     /**
@@ -382,7 +462,7 @@ public final class ApplicationChanges implements MembershipEvents {
             throw new RefusedException(
                     "the earlier file is no longer valid: " + earlier.errors().get(0));
         }
-        return new Change(name, present, earlier, false);
+        return new Change(name, present, earlier, false).with(Consent.REMOVED);
     }
 
     /**
@@ -509,11 +589,12 @@ public final class ApplicationChanges implements MembershipEvents {
         boolean changes = !change.after().text().equals(change.before().text());
         boolean wasOutdated = changes
                 && !change.before().text().isEmpty()
-                && checkRewriting(change.after().applications()).isPresent();
+                && checkRewriting(change.announced()).isPresent();
         List<NewGuards> newlyGuarded = new ArrayList<>();
         for (Application application : change.changed()) {
             newlyGuarded.addAll(newGuards(application));
         }
+        announceEnding(change);
         if (changes) {
             save(change.after(), change.name());
         }
@@ -541,10 +622,19 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw notUndone(e);
             }
             if (changes) {
+                announceEnding(change.reversed());
                 save(change.before(), change.name());
                 reopenAfterRefusal(newlyGuarded, e);
             }
             throw e;
+        }
+    }
+
+    /** Call this before the file is saved. The ending leaves a filter alone for as long as the file has it. */
+    void announceEnding(Change change) {
+        Ending ending = change.ending();
+        if (!ending.isEmpty()) {
+            files.addEnding(change.name(), ending);
         }
     }
 
@@ -659,7 +749,17 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
-        return ask(new Inquiry(++lastNumber, question, definition.name(), encode(definition)));
+        try {
+            return ask(new Inquiry(++lastNumber, question, definition.name(), encode(definition)));
+        } catch (RefusedException e) {
+            boolean isEarlierBuild =
+                    String.valueOf(e.getMessage()).contains(SettingsSchema.PUBLIC.name() + ": unknown");
+            throw isEarlierBuild
+                    ? new RefusedException(RegistryProblem.ADD_NEEDS_UPGRADE
+                            .of(arg("balancer", lastAsked))
+                            .details())
+                    : e;
+        }
     }
 
     private String encode(Application definition) {
@@ -720,7 +820,9 @@ public final class ApplicationChanges implements MembershipEvents {
             ClusterView view = joined.view();
             List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : view.loadBalancers();
             if (!asked.isEmpty()) {
-                joined.inquire(asked.get(round % asked.size()).id(), inquiry);
+                Member balancer = asked.get(round % asked.size());
+                lastAsked = balancer.name();
+                joined.inquire(balancer.id(), inquiry);
             }
         });
     }

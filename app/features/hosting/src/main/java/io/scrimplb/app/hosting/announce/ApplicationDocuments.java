@@ -5,7 +5,9 @@ import io.scrimplb.app.hosting.announce.ApplicationChanges.Change;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.NewGuards;
 import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -82,52 +84,71 @@ public final class ApplicationDocuments {
 
     /** Saves the edited content of a document from {@link #read}, whether or not its application is served. */
     void replace(Stored edited, Author author) throws RefusedException {
-        Optional<String> refusal = rules.refusal(edited.key(), edited.content().toString());
+        Optional<String> refusal = rules.refusal(edited.key(), edited.content().toString(), Consent.NONE);
         if (refusal.isPresent()) {
             throw new RefusedException(refusal.get());
         }
-        var unused =
-                save(edited.key(), Optional.of(completed(edited.key(), edited.content())), edited.revision(), author);
+        var unused = save(
+                edited.key(),
+                Optional.of(completed(edited.key(), edited.content())),
+                edited.revision(),
+                author,
+                Consent.NONE);
     }
 
     private ObjectNode completed(DocumentKey key, ObjectNode content) {
         return DocumentContent.read(rules.completed(key, content.toString()));
     }
 
-    /** Checks that a document is valid, and that its routes are free. */
+    /** Returns the endpoints of a document's new content, with the protection that the edit ends. */
+    private static List<Application> edited(Stored before, ObjectNode content, Consent consent) {
+        SettingsLayer former = read(before.key(), before.content()).config().staticBackends().stream()
+                .findFirst()
+                .map(application -> application.options().settings())
+                .orElse(SettingsLayer.NONE);
+        return parse(before.key(), content).stream()
+                .map(next -> next.withEnding(
+                        consent.toEnding(former, next.options().settings(), System.currentTimeMillis())))
+                .toList();
+    }
+
+    /** Checks that the earlier content of a document is valid, and that its routes are free. */
     void check(String name, ObjectNode content) throws RefusedException {
         var unused = changes.ask(
                 Inquiry.Question.ADDING,
-                parse(new DocumentKey(KIND, name), content).get(0));
+                edited(read(new DocumentKey(KIND, name)), content, Consent.REMOVED)
+                        .get(0));
     }
 
     /** Creates or replaces a document that has passed {@link #check}. */
     void put(String name, ObjectNode content, Author author) throws RefusedException {
         Optional<Stored> present = find(name);
         if (present.isPresent()) {
-            var unused = applyAsItIs(present.get(), content, author);
+            var unused = applyAsItIs(present.get(), content, author, Consent.REMOVED);
         } else {
-            var unused = save(new DocumentKey(KIND, name), Optional.of(content), Edit.NO_DOCUMENT, author);
+            var unused =
+                    save(new DocumentKey(KIND, name), Optional.of(content), Edit.NO_DOCUMENT, author, Consent.NONE);
         }
     }
 
     /** Saves content that has passed {@link #plan}, and returns where it is served. Restores the document if it is not served. */
-    public Placement apply(Stored before, ObjectNode content, Author author) throws RefusedException {
-        return applyAsItIs(before, completed(before.key(), content), author);
+    public Placement apply(Stored before, ObjectNode content, Author author, Consent consent) throws RefusedException {
+        return applyAsItIs(before, completed(before.key(), content), author, consent);
     }
 
-    private Placement applyAsItIs(Stored before, ObjectNode content, Author author) throws RefusedException {
-        Application edited = parse(before.key(), content).get(0);
+    private Placement applyAsItIs(Stored before, ObjectNode content, Author author, Consent consent)
+            throws RefusedException {
+        Application edited = edited(before, content, consent).get(0);
         boolean wasOutdated = changes.checkRewriting(List.of(edited)).isPresent();
         List<NewGuards> newlyGuarded = changes.newGuards(edited);
-        String saved = save(before.key(), Optional.of(content), before.revision(), author);
+        String saved = save(before.key(), Optional.of(content), before.revision(), author, consent);
         try {
             return changes.ask(Inquiry.Question.SERVING, edited);
         } catch (RefusedException e) {
             if (wasOutdated) {
                 throw ApplicationChanges.notUndone(e);
             }
-            save(before.key(), Optional.of(before.content()), saved, author);
+            save(before.key(), Optional.of(before.content()), saved, author, Consent.REMOVED);
             changes.reopenAfterRefusal(newlyGuarded, e);
             throw e;
         }
@@ -140,9 +161,10 @@ public final class ApplicationDocuments {
      * @param setsTarget whether the user has named the target, which then counts as new even if it has not changed
      * @throws IllegalArgumentException if the content is invalid; the message has one line per error
      */
-    public Optional<Change> plan(Stored before, ObjectNode content, boolean setsTarget) throws RefusedException {
+    public Optional<Change> plan(Stored before, ObjectNode content, boolean setsTarget, Consent consent)
+            throws RefusedException {
         // Apart from its container, the file may have no more than a document, which can name no paths of this machine.
-        List<Application> endpoints = parse(before.key(), content.deepCopy().without("container"));
+        List<Application> endpoints = edited(before, content.deepCopy().without("container"), consent);
         var unused = changes.ask(Inquiry.Question.ADDING, endpoints.get(0));
         boolean isNew = setsTarget
                 || !targets(endpoints)
@@ -187,7 +209,7 @@ public final class ApplicationDocuments {
         // The file comes first, so that a crash cannot lose the application.
         changes.save(move.after(), move.name());
         try {
-            save(before.key(), Optional.empty(), before.revision(), author);
+            save(before.key(), Optional.empty(), before.revision(), author, Consent.NONE);
         } catch (RefusedException e) {
             if (find(move.name()).isPresent()) {
                 changes.save(move.before(), move.name());
@@ -198,7 +220,7 @@ public final class ApplicationDocuments {
         try {
             return changes.apply(move);
         } catch (RefusedException e) {
-            save(before.key(), Optional.of(before.content()), Edit.NO_DOCUMENT, author);
+            save(before.key(), Optional.of(before.content()), Edit.NO_DOCUMENT, author, Consent.NONE);
             if (changes.file(move.name()).isPresent()) {
                 changes.save(move.before(), move.name());
             }
@@ -211,7 +233,7 @@ public final class ApplicationDocuments {
 
     /** Deletes a document and reopens its application's routes. Returns one-line notes for the user. */
     public List<String> remove(Stored document, Author author) throws RefusedException {
-        save(document.key(), Optional.empty(), document.revision(), author);
+        save(document.key(), Optional.empty(), document.revision(), author, Consent.NONE);
         return changes.finishRemoval(document.key().name());
     }
 
@@ -229,7 +251,8 @@ public final class ApplicationDocuments {
     }
 
     /** Returns the new revision once it is in effect. */
-    String save(DocumentKey key, Optional<ObjectNode> content, String expected, Author author) throws RefusedException {
+    String save(DocumentKey key, Optional<ObjectNode> content, String expected, Author author, Consent consent)
+            throws RefusedException {
         try {
             SaveResult saved = rules.save(
                     store,
@@ -238,7 +261,8 @@ public final class ApplicationDocuments {
                             content.map(ObjectNode::toString),
                             Optional.of(expected),
                             author.name(),
-                            author.comment()));
+                            author.comment()),
+                    consent);
             if (saved.replication().isUnsaved()) {
                 throw new RefusedException(saved.replication().message());
             }

@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
@@ -192,6 +193,11 @@ final class ApplicationFiles implements ApplicationSource {
         }
         file.save();
         files.changed(application);
+    }
+
+    /** See {@link DirectoryApplications#addEnding}. */
+    void addEnding(String application, Ending ending) {
+        source.filter(DirectoryApplications::isStarted).ifPresent(files -> files.addEnding(application, ending));
     }
 
     @Override

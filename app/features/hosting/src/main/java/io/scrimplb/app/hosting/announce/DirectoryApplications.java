@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
@@ -57,6 +58,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     // Modified only while holding this object's lock.
     private final Map<String, Vanished> vanished = new TreeMap<>();
+    private final Map<String, Ending> endings = new HashMap<>();
     private volatile ApplicationDirectory.Reading last =
             new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
 
@@ -104,6 +106,12 @@ final class DirectoryApplications implements ApplicationSource {
         }
     }
 
+    /** Announces an ending along with an application, until this process stops. By then, the guards have recorded it. */
+    synchronized void addEnding(String application, Ending ending) {
+        endings.put(application, ending);
+        handOver(consumer);
+    }
+
     synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {
         Map<String, List<Application>> missing = last.applications().stream()
                 .collect(Collectors.groupingBy(Application::name, HashMap::new, Collectors.toList()));
@@ -129,6 +137,9 @@ final class DirectoryApplications implements ApplicationSource {
         vanished.values().removeIf(entry -> entry.waited && entry.errorsBefore.containsAll(last.errors()));
         vanished.values().removeIf(entry -> entry.endpoints.stream().anyMatch(last::revokes));
         List<Application> applications = new ArrayList<>(last.applications());
+        applications.replaceAll(application -> Optional.ofNullable(endings.get(application.name()))
+                .map(application::withEnding)
+                .orElse(application));
         applications.addAll(last.closed());
         List<Problem> problems = new ArrayList<>();
         byFile(last.problems()).forEach((file, errors) -> {

@@ -5,6 +5,7 @@ import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
 import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.process.state.SavedState;
@@ -255,8 +256,8 @@ public final class LastChanges {
         // The settings come first, so that the application is never served without them. A removal clears them itself.
         if (entry.override().isPresent() && (document.isPresent() || definesFile)) {
             DocumentEdit edit = entry.override().get();
-            var unused =
-                    documents.save(overrideKey(name), edit.before().map(DocumentContent::read), edit.after(), author);
+            var unused = documents.save(
+                    overrideKey(name), edit.before().map(DocumentContent::read), edit.after(), author, Consent.REMOVED);
         }
         Optional<Stored> replaced = entry.definition().flatMap(edit -> documents.find(name));
         if (document.isPresent()) {

@@ -10,6 +10,7 @@ import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.hosting.announce.LastChanges;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -238,14 +239,16 @@ public final class LocalApplicationResources {
     private Reply add(AdminRequest request, ApplicationFlag flag, AddRequest wanted)
             throws ApplicationChanges.RefusedException {
         ObjectNode settings = wanted.settings().orElseGet(Json::object);
+        Consent consent = Consent.of(request.parameter(Consent.PARAMETER), settings);
         Stored stored = document(ApplicationVersion.nameIn(flag.name()));
         return stored == null
-                ? save(request, changes.plan(flag, settings), wanted.revision())
+                ? save(request, changes.plan(flag, settings, consent), wanted.revision())
                 : save(
                         request,
                         stored,
                         () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
                         !flag.target().isEmpty(),
+                        consent,
                         wanted.revision());
     }
 
@@ -257,6 +260,7 @@ public final class LocalApplicationResources {
     private Reply edit(AdminRequest request, String name)
             throws ApplicationChanges.RefusedException, RequestRefusedException {
         EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
+        Consent consent = Consent.of(request.parameter(Consent.PARAMETER), Json.object());
         Stored stored = document(name);
         if (stored != null) {
             return save(
@@ -264,11 +268,14 @@ public final class LocalApplicationResources {
                     stored,
                     () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
                     false,
+                    consent,
                     wanted.revision());
         }
         ApplicationFile file =
                 changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
-        return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
+        return file == null
+                ? UNKNOWN
+                : save(request, changes.plan(name, file, wanted.text()).with(consent), wanted.revision());
     }
 
     private <T> T body(AdminRequest request, Class<T> type, String example) throws RequestRefusedException {
@@ -308,6 +315,7 @@ public final class LocalApplicationResources {
             Stored before,
             Supplier<ObjectNode> changed,
             boolean setsTarget,
+            Consent consent,
             Optional<String> revision)
             throws ApplicationChanges.RefusedException {
         String place = before.key().toString();
@@ -315,14 +323,14 @@ public final class LocalApplicationResources {
             return outdated(place);
         }
         ObjectNode content = changed.get();
-        Optional<ApplicationChanges.Change> move = documents.orElseThrow().plan(before, content, setsTarget);
+        Optional<ApplicationChanges.Change> move = documents.orElseThrow().plan(before, content, setsTarget, consent);
         if (request.isDryRun()) {
             return validated();
         }
         if (move.isPresent()) {
             return saved(request, move.get(), documents.orElseThrow().move(before, move.get(), authorOf(request)));
         }
-        Placement served = documents.orElseThrow().apply(before, content, authorOf(request));
+        Placement served = documents.orElseThrow().apply(before, content, authorOf(request), consent);
         return Reply.json(200, new Added(Optional.empty(), served.urls(), served.localHttps(), served.notes(), place));
     }
 

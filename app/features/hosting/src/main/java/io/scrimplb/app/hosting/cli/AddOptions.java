@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ListType;
@@ -19,6 +20,7 @@ import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.EverydayKey;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,6 +39,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
 final class AddOptions {
 
+    static final String PUBLIC = SettingsSchema.PUBLIC.name();
+
     private static final String FILES = "files";
     private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
@@ -51,6 +55,7 @@ final class AddOptions {
     private final Supplier<Optional<String>> container;
     private final Map<String, Supplier<List<String>>> everyday = new HashMap<>();
     private final Supplier<List<String>> protectedPaths;
+    private final BooleanSupplier isPublic;
     private final BooleanSupplier compress;
     private final Supplier<Optional<String>> settings;
     private final Supplier<List<String>> unset;
@@ -65,6 +70,7 @@ final class AddOptions {
         FilterSchema.EVERYDAY.forEach(key -> everyday.put(key.name(), option(spec, key)));
         protectedPaths =
                 repeatable(spec, "--" + ProtectedPaths.NAME, "PATH", "Limits password, login and allow to PATH");
+        isPublic = CommandSpecs.flag(spec, "Serves it without inherited or lost protection", "--" + PUBLIC);
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
@@ -96,10 +102,21 @@ final class AddOptions {
     }
 
     boolean changesAccess() {
-        return !protectedPaths.get().isEmpty()
+        return isPublic()
+                || unset.get().contains(PUBLIC)
+                || !protectedPaths.get().isEmpty()
                 || unset.get().contains(ProtectedPaths.NAME)
                 || EverydayAccess.KEYS.stream()
                         .anyMatch(key -> !given(key).isEmpty() || unset.get().contains(key));
+    }
+
+    boolean isPublic() {
+        return isPublic.getAsBoolean();
+    }
+
+    /** Returns the query with which a request ends the protection that {@code --unset} removes. */
+    String consentQuery() {
+        return unset.get().isEmpty() ? "" : "?" + Consent.PARAMETER + "=true";
     }
 
     /** Returns the {@link ProtectedPaths} that an application with these keys will have. */
@@ -112,7 +129,7 @@ final class AddOptions {
 
     /** Returns the options that {@link #changesAccess change access}, for a shell. */
     String accessOptions() {
-        StringBuilder text = new StringBuilder();
+        StringBuilder text = new StringBuilder(isPublic() ? " --" + PUBLIC : "");
         unset.get().forEach(key -> text.append(" --unset ").append(QuotedText.forShell(key)));
         for (String key : EverydayAccess.KEYS) {
             given(key).forEach(value -> text.append(" --" + key + " " + QuotedText.forShell(value)));
@@ -240,6 +257,9 @@ final class AddOptions {
         }
         if (!given("strip-prefix").isEmpty()) {
             keys.setStripPrefix();
+        }
+        if (isPublic()) {
+            keys.set(PUBLIC, BooleanNode.TRUE);
         }
         if (compress.getAsBoolean()) {
             keys.set("compress", BooleanNode.TRUE);

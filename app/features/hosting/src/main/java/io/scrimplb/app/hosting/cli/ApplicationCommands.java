@@ -28,6 +28,7 @@ import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
+import io.scrimplb.app.routing.planner.InheritedFilter;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.Utf8Text;
@@ -101,9 +102,15 @@ public final class ApplicationCommands {
             }
             JsonNode presentKeys = present.flatMap(Definition::keys).orElse(MissingNode.getInstance());
             KeyChanges keys = options.apply(flag, presentKeys);
-            var request = new AddRequest(flag.text(), Optional.of(keys.changes()), present.map(Definition::revision));
+            ObjectNode changes = keys.changes();
+            if (options.isPublic()) {
+                // Naming the key ends lost protection even if the file has had it all along.
+                changes.put(AddOptions.PUBLIC, true);
+            }
+            var request = new AddRequest(flag.text(), Optional.of(changes), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
-            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, Json.text(request));
+            AdminClient.Reply reply =
+                    send(process, "POST", LocalApplicationResources.PATH + options.consentQuery(), Json.text(request));
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
@@ -123,9 +130,10 @@ public final class ApplicationCommands {
         String name = ApplicationVersion.nameIn(flag.name());
         String encoded = ProcessApi.encoded(name);
         ProcessApi api = new ProcessApi(process);
-        EverydayAccess access = api.find(
-                        EffectiveConfigResources.PATH + "/" + encoded + "/access", EverydayAccess.class)
-                .orElse(null);
+        Optional<ObjectNode> known =
+                api.find(EffectiveConfigResources.PATH + "/" + encoded + "/access", ObjectNode.class);
+        EverydayAccess access =
+                known.map(json -> ProcessApi.bind(json, EverydayAccess.class)).orElse(null);
         AdminClient.Reply file = send(process, "GET", path(name), "");
         int status = file.status();
         if (access == null && status == CONFLICT) {
@@ -140,7 +148,11 @@ public final class ApplicationCommands {
         boolean takesOver = EverydayAccess.haveSamePaths(access.defined(), access.inForce())
                 && ProtectedPaths.cover(
                         options.protectedPathsAfter(access.inForce()), ProtectedPaths.in(access.defined()));
-        KeyChanges keys = options.apply(flag, takesOver ? access.inForce() : access.overridingWithPaths());
+        ObjectNode present = (takesOver ? access.inForce() : access.overridingWithPaths()).deepCopy();
+        if (known.orElseThrow().path(AddOptions.PUBLIC).asBoolean() && !options.isPublic()) {
+            present.put(AddOptions.PUBLIC, true);
+        }
+        KeyChanges keys = options.apply(flag, present);
         if (keys.accessKeys().isEmpty() && !keys.protectedPaths().isEmpty()) {
             throw new CommandFailure(name + " was not changed: --protected-paths needs --password, --login or --allow."
                     + " To limit the protection that its labels or its file set, set protected-paths there");
@@ -154,7 +166,7 @@ public final class ApplicationCommands {
         }
         Set<String> replaced = new TreeSet<>(access.replaced());
         for (String key : patch.propertyStream().map(Map.Entry::getKey).toList()) {
-            if (!EverydayAccess.KEYS.contains(key)) {
+            if (!EverydayAccess.KEYS.contains(key) && !key.equals(AddOptions.PUBLIC)) {
                 throw new CommandFailure(name + " was not changed: change " + key + " with a command of its own");
             }
             if (patch.path(key).isNull() && replaced.contains(key)) {
@@ -181,7 +193,7 @@ public final class ApplicationCommands {
         } else {
             patch.putNull(ProtectedPaths.NAME);
         }
-        api.patch("/api/v1/config/applications/" + encoded, patch);
+        api.patch("/api/v1/config/applications/" + encoded + options.consentQuery(), patch);
         context.out().println(name + " is changed in the shared configuration");
         printNotes(options.resultingLists(keys));
         printNotes(EverydayAccess.KEYS.stream()
@@ -191,6 +203,12 @@ public final class ApplicationCommands {
                                 ? " is changed by this; --unset " + QuotedText.forShell(key) + " returns to it"
                                 : patch.hasNonNull(key) ? " applies as well" : " applies again"))
                 .toList());
+        List<InheritedFilter> inherited = api.find(
+                        EffectiveConfigResources.PATH + "/" + encoded + "/access", ObjectNode.class)
+                .filter(json -> json.has("inherited"))
+                .map(json -> Json.readList(json.get("inherited"), InheritedFilter.class))
+                .orElse(List.of());
+        printNotes(InheritedFilter.describe(name, inherited).stream().toList());
         return true;
     }
 

@@ -33,7 +33,8 @@ public final class ReopenCommand {
                 "Says what will become public, and asks first. 'scrimp status' lists closed routes.",
                 "A pattern skips the routes that an application would then serve; give their URLs.",
                 "'scrimp reopen defaults' gives up lost trusted-proxies and filters for all applications.",
-                "A backend can reopen only what its own definitions protected.");
+                "'scrimp reopen damaged' gives up a record of protected routes that cannot be read.",
+                "A backend cannot reopen what the console protected.");
         Supplier<String> route =
                 CommandSpecs.argument(spec, "HOST|URL", "All closed routes of a host or a pattern, or one route");
         BooleanSupplier yes = CommandSpecs.flag(spec, "Reopens without asking", "-y", "--yes");

@@ -74,6 +74,7 @@ public final class AnnouncementCodec {
             TunnelMode tunnel,
             String program,
             Optional<Launcher> launcher,
+            boolean knowsPublic,
             int oversized) {}
 
     /** A definition, and what the sender knows about its endpoint. */
@@ -112,6 +113,7 @@ public final class AnnouncementCodec {
                 announcement.tunnel(),
                 announcement.programVersion(),
                 announcement.launcher(),
+                announcement.knowsPublic(),
                 oversized);
         return new MemberDocument(announcement.revision(), Json.text(header) + String.join("", lines));
     }
@@ -179,6 +181,7 @@ public final class AnnouncementCodec {
                     TunnelMode.OFF,
                     "",
                     Optional.empty(),
+                    false,
                     Set.of(),
                     List.of("its announcement is unreadable; install the same version on all machines"));
         }
@@ -200,6 +203,7 @@ public final class AnnouncementCodec {
                 header.tunnel(),
                 PROGRAM_VERSION.matcher(header.program()).matches() ? header.program() : "",
                 header.launcher(),
+                header.knowsPublic(),
                 drained,
                 refusals);
     }

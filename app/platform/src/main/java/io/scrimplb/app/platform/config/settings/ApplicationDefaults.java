@@ -14,6 +14,7 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -196,12 +197,26 @@ public final class ApplicationDefaults {
 
     /**
      * Returns the settings of a definition that its guards record. If the override protects the application, they
-     * include the filters that it displaces. After a rename, these would otherwise count as new protection.
+     * include the filters that it displaces, which come back into force when it is removed.
      */
     public SettingsLayer guardedSettings(Application application) {
         return overrideSettings(application.name()).accessHash().isEmpty()
                 ? own(application)
                 : application.options().settings();
+    }
+
+    /** Returns the kinds of a definition's filters that its override removes, or replaces by nothing of that kind. */
+    public Set<Restriction.Kind> turnedOff(Application application) {
+        SettingsDocument override = override(application);
+        Set<Restriction.Kind> kinds = EnumSet.noneOf(Restriction.Kind.class);
+        override.replaced()
+                .forEach(key -> kinds.add(key.equals("allow") ? Restriction.Kind.NETWORK : Restriction.Kind.IDENTITY));
+        Restriction.in(override.layer(), application.paths(), hash -> Restriction.Layer.OVERRIDE)
+                .forEach(restriction -> kinds.remove(restriction.kind()));
+        Stream.of(Restriction.Kind.values())
+                .filter(kind -> removes(application.name(), kind))
+                .forEach(kinds::add);
+        return kinds;
     }
 
     /** Returns a stable hash of each access filter that the configuration file sets for all applications. */

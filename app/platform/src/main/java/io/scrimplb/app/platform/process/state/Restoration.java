@@ -81,6 +81,12 @@ public final class Restoration {
             return ofTable(name, parser, line -> Optional.empty());
         }
 
+        /** Like {@link #ofTable(String, SavedState.Parser)}, for a file and its {@linkplain SavedStates#withCopy copy}. */
+        public static MergedFiles ofTableWithCopy(String name, SavedState.Parser<?> parser) {
+            MergedFiles first = ofTable(name, parser);
+            return new MergedFiles(first.names() + "(" + Pattern.quote(SavedStates.COPY) + ")?", first.merger());
+        }
+
         /** @param salvage returns the line that takes the place of a damaged one, if it can tell */
         public static MergedFiles ofTable(
                 String name, SavedState.Parser<?> parser, Function<String, Optional<String>> salvage) {

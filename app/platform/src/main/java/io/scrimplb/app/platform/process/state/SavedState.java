@@ -149,6 +149,11 @@ public final class SavedState {
         return parseLines(text, parser, salvage);
     }
 
+    /** Returns whether reading this file has failed, in whole or in part. */
+    public boolean isUnreadable() {
+        return unreadable.isReported(name);
+    }
+
     /** A process may run without a usable state directory, which {@link SavedStates#open} reports. */
     private Optional<String> readText() throws IOException {
         if (!Files.isDirectory(directory.path())) {

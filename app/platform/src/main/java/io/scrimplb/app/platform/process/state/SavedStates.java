@@ -32,6 +32,9 @@ public final class SavedStates implements AutoCloseable {
     /** The ending of the files that describe only this disk's past, and that a backup therefore leaves out. */
     public static final String NOT_BACKED_UP = ".this-disk";
 
+    /** The ending of the {@linkplain #withCopy second copy} of a file. */
+    public static final String COPY = ".copy";
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(SavedStates.class);
 
@@ -147,5 +150,10 @@ public final class SavedStates implements AutoCloseable {
     public void restore() {
         files.forEach(SavedState::write);
         directory.close();
+    }
+
+    /** Returns a file, followed by a second copy from which damage to the first can be repaired. */
+    public List<SavedState> withCopy(String name, String consequence) {
+        return files(List.of(name, name + COPY), consequence);
     }
 }

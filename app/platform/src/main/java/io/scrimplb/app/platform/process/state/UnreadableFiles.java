@@ -54,6 +54,10 @@ public final class UnreadableFiles {
         problems.put(path(name), problem);
     }
 
+    boolean isReported(String name) {
+        return problems.containsKey(path(name));
+    }
+
     /** Keeps a file under another name if it has been reported. Call this before the file is written. Blocks. */
     public void keep(String name) throws IOException {
         Path file = path(name);
