@@ -37,14 +37,23 @@ public enum Consent {
         return removes ? REMOVED : NONE;
     }
 
-    /** Returns what an edit of one layer of settings ends. */
+    /** Returns what an edit of one layer of settings ends. A filter that it only replaces guards its routes until the new one does. */
     public Ending toEnding(SettingsLayer before, SettingsLayer after, long millis) {
         List<String> hashes = new ArrayList<>(this == NONE ? List.of() : before.accessHashes());
         hashes.removeAll(after.accessHashes());
+        List<Restriction> added = new ArrayList<>(restrictionsIn(after));
+        added.removeAll(restrictionsIn(before));
+        restrictionsIn(before).stream()
+                .filter(former -> added.stream().anyMatch(next -> next.covers(former, Route.EVERYWHERE)))
+                .forEach(replaced -> hashes.remove(replaced.hash()));
         if (this == LOST || (this == REMOVED && isPublic(after) && !isPublic(before))) {
             hashes.add(Ending.LOST);
         }
         return new Ending(hashes, millis);
+    }
+
+    private static List<Restriction> restrictionsIn(SettingsLayer settings) {
+        return Restriction.in(settings, List.of("/"), hash -> Restriction.Layer.DEFINITION);
     }
 
     private static boolean isPublic(SettingsLayer settings) {

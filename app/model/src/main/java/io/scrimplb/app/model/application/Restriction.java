@@ -142,6 +142,12 @@ public record Restriction(
         return new Restriction(layer, kind, hash, other, summary);
     }
 
+    /** Returns whether this has the kind of another restriction, and all of its requests on a route. */
+    public boolean covers(Restriction other, Route route) {
+        boolean isOfKind = kind == other.kind || (other.kind == Kind.UNKNOWN && closes(route));
+        return isOfKind && coverage.includes(other.coverage, route);
+    }
+
     /** Returns whether every request of a route needs an identity or an allowed address, unless it is exempt. */
     public boolean closes(Route route) {
         return (kind == Kind.IDENTITY || kind == Kind.NETWORK) && coverage.includes(route);

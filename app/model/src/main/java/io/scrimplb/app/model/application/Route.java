@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.application;
 
+import io.scrimplb.membership.Claims;
 import java.util.Comparator;
 
 /**
@@ -13,6 +14,9 @@ import java.util.Comparator;
 public record Route(Kind kind, int port, String host, String path) {
     /** The placeholder that a backend uses if it lets the load balancers choose the port. */
     public static final int UNKNOWN_PORT = -1;
+
+    /** Stands for all HTTP requests. */
+    public static final Route EVERYWHERE = new Route(Kind.HTTP, UNKNOWN_PORT, Claims.ANY_DOMAIN, "/");
 
     /** Sorts by port, host and path. */
     public static final Comparator<Route> ORDER = Comparator.comparingInt(Route::port)

@@ -309,10 +309,14 @@ public enum RoutingProblem implements ProblemCode {
     DEFAULT_FILTERS_LOST(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
-            "Access was restricted for all applications with {filters}, which is now missing, damaged or restored to an older state.{advice}",
+            "Access was restricted for all applications with {filters}, which is no longer there.{advice}",
             "Put it back, and reload or restart if it is a file or a variable. To serve without it, run"
-                    + " 'scrimp reopen defaults' on {name}. If a reload was refused, repeat it afterwards; if --replace"
-                    + " was refused, run 'scrimp reload' first.")),
+                    + " 'scrimp reopen defaults' on {name}. If --replace was refused, run 'scrimp reload' first.")),
+    DEFAULT_FILTERS_OMITTED(error(
+            "load balancer",
+            "The new configuration of {name} lacks protection",
+            "Access is restricted for all applications with {filters}, and an omission does not end that.{advice}",
+            "Put it back. To serve without it, run 'scrimp reopen defaults' on {name}, and reload again.")),
     DEFAULT_FILTERS_MISSING(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",

@@ -25,7 +25,9 @@ import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
+import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,6 +105,9 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
     /** The applications that a closed route keeps closed, by its host and path. */
     private Map<String, Set<String>> closedHeirs = Map.of();
 
+    /** The number of deny lists of each application that has any. */
+    private Map<String, Long> denyLists = Map.of();
+
     private Saved saved = new Saved(List.of(), List.of());
 
     /** The oldest first. */
@@ -135,12 +140,30 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
             Map<String, Definition> definitions = plan.definitionsInForce();
             var routes = new ServedRoutes(plan);
             reportInheritance(plan, routes);
+            logLostDenyLists(plan);
             enforced.update(routes).stream()
                     .collect(Collectors.groupingBy(Loss::application, TreeMap::new, Collectors.toList()))
                     .forEach((application, losses) ->
                             report(Objects.requireNonNull(definitions.get(application)), losses));
             save();
         });
+    }
+
+    /** A deny list keeps no stranger out, so its loss is worth a log line, but no alert. */
+    private void logLostDenyLists(Plan plan) {
+        Map<String, Long> before = denyLists;
+        denyLists = new HashMap<>();
+        for (UpstreamSpec upstream : plan.spec().upstreams()) {
+            long lists = upstream.filters().stream()
+                    .filter(filter -> filter.unconditional() instanceof DenySpec)
+                    .count();
+            if (lists < before.getOrDefault(upstream.name(), 0L)) {
+                log.warn("{} lost a deny list, so the clients on it can get in.", upstream.name());
+            }
+            if (lists > 0) {
+                denyLists.put(upstream.name(), lists);
+            }
+        }
     }
 
     private void reportInheritance(Plan plan, ServedRoutes routes) {

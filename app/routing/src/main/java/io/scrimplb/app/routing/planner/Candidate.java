@@ -13,6 +13,7 @@ import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -190,6 +191,12 @@ record Candidate(
     /** Returns whether requests should wait for this container, because it does not accept connections yet. */
     boolean isStarting() {
         return application().isStarting() && !source().isAbsent();
+    }
+
+    boolean rewritesPaths() {
+        return settings.filters().stream()
+                .anyMatch(filter -> filter.unconditional() instanceof RewriteSpec rewrite
+                        && !rewrite.path().isEmpty());
     }
 
     boolean isPresent() {

@@ -16,7 +16,6 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.FileDefaults.Place;
 import io.scrimplb.app.routing.planner.FileDefaults.TrustedProxies;
 import io.scrimplb.io.UntrustedText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,8 +37,6 @@ public final class DefaultsCheck {
     public static final String SUBJECT = "defaults";
 
     private static final String DOCUMENT = "defaults/applications";
-
-    private static final Route EVERYWHERE = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, Claims.ANY_DOMAIN, "/");
 
     /** Maximum number of endings in an entry. A load balancer that has missed an older one only closes. */
     private static final int MAX_ENDINGS = 32;
@@ -124,7 +121,7 @@ public final class DefaultsCheck {
         Stream<Protection> endings = all().stream()
                 .flatMap(at ->
                         at.endings().stream().filter(ended -> at.equals(entry) || ended.layer() == Layer.OVERRIDE));
-        return Guard.of(EVERYWHERE, Stream.concat(recorded, endings).toList());
+        return Guard.of(Route.EVERYWHERE, Stream.concat(recorded, endings).toList());
     }
 
     private List<Place> lostOf(FileDefaults entry) {
@@ -148,7 +145,10 @@ public final class DefaultsCheck {
     /** Returns this load balancer's entry for the present settings, which is the last entry if nothing has changed. */
     public FileDefaults entry(Instant now) {
         // A file that was read by mistake must not be missed in turn when the right one is back.
-        Stream<Place> applied = presentPlaces().stream().filter(place -> lost.isEmpty() || isRecorded(place.origin()));
+        var rule = new GuardRule(guardOf(own), offer);
+        Stream<Place> applied = presentPlaces().stream()
+                .filter(place -> lost.isEmpty() || isRecorded(place.origin()))
+                .map(place -> place.without(rule::isTooOld));
         List<Place> places = Stream.concat(applied, lost.stream()).toList();
         List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
         Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
@@ -205,7 +205,7 @@ public final class DefaultsCheck {
                         false,
                         false,
                         false))
-                .reduce(present, Protection::merge);
+                .reduce(present, Protection::combine);
     }
 
     private Optional<TrustedProxies> presentProxies() {
@@ -238,7 +238,7 @@ public final class DefaultsCheck {
                     .forEach(missing::add);
         }
         if (other.places().stream().anyMatch(place -> place.isShared() && willNotArrive(place, other))) {
-            new GuardRule(guardOf(other), offer)
+            new GuardRule(guardOf(other), offer.withOnly(ours -> ours.layer() == Layer.OVERRIDE))
                     .lost().stream()
                             .filter(theirs -> theirs.layer() == Layer.OVERRIDE)
                             .forEach(missing::add);
@@ -250,8 +250,8 @@ public final class DefaultsCheck {
     private boolean lacksKindOf(Protection theirs) {
         return !offer.hashes().contains(theirs.hash())
                 && offer.protections().stream()
-                        .noneMatch(
-                                ours -> ours.layer() != Layer.OVERRIDE && GuardRule.covers(ours, theirs, EVERYWHERE));
+                        .noneMatch(ours -> ours.layer() != Layer.OVERRIDE
+                                && ours.restriction().covers(theirs.restriction(), Route.EVERYWHERE));
     }
 
     /** Returns whether the operator has reopened this load balancer, or a successor of the other one, after some time. */
@@ -364,31 +364,34 @@ public final class DefaultsCheck {
 
     // ---- Messages
 
-    /** Returns the error about filters that this load balancer has had itself, if any are lost. */
-    public Optional<Problem> loss() {
-        return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost));
+    /** Returns the reason to refuse a reload that would lead to this state, if any filters are {@link #lost}. */
+    public Optional<Problem> refusal() {
+        return lost.isEmpty() ? Optional.empty() : Optional.of(lossOf(lost, RoutingProblem.DEFAULT_FILTERS_OMITTED));
     }
 
     /** Returns the reason for {@link #missing}, or empty if there are none. */
     public Optional<Problem> error() {
-        return loss().or(() -> others.stream()
+        if (!lost.isEmpty()) {
+            return Optional.of(lossOf(lost, RoutingProblem.DEFAULT_FILTERS_LOST));
+        }
+        return others.stream()
                 .filter(other -> !missingOf(other).isEmpty())
                 .findFirst()
-                .map(this::errorAbout));
+                .map(this::errorAbout);
     }
 
     private Problem errorAbout(FileDefaults other) {
         List<Place> places = missingOf(other);
         Optional<Place> shared = places.stream().filter(Place::isShared).findFirst();
         if (shared.isPresent() && other.places().stream().anyMatch(place -> place.isShared() && place.lost())) {
-            return lossOf(places);
+            return lossOf(places, RoutingProblem.DEFAULT_FILTERS_LOST);
         }
         RoutingProblem code =
                 shared.isPresent() ? RoutingProblem.DEFAULT_FILTERS_UNREAD : RoutingProblem.DEFAULT_FILTERS_MISSING;
         return code.about(own.machine(), arg("other", other.machine()), arg("filters", describe(places)));
     }
 
-    private Problem lossOf(List<Place> places) {
+    private Problem lossOf(List<Place> places, RoutingProblem code) {
         String advice = file().stream()
                 .filter(file -> lost.stream()
                         .anyMatch(place -> place.origin().id().equals(file.id())
@@ -397,8 +400,7 @@ public final class DefaultsCheck {
                                                 recorded.timeMillis() > file.timeMillis() && !lacksKindOf(recorded))))
                 .map(file -> ProtectionText.olderFile(file.id(), own.machine(), true))
                 .collect(Collectors.joining());
-        return RoutingProblem.DEFAULT_FILTERS_LOST.about(
-                own.machine(), arg("filters", describe(places)), arg("advice", advice));
+        return code.about(own.machine(), arg("filters", describe(places)), arg("advice", advice));
     }
 
     /** Returns the error for an application that admits one of the {@link #lostProxies}. */
@@ -429,7 +431,7 @@ public final class DefaultsCheck {
     private String remainder() {
         String summary = Restriction.summarize(filters);
         String outcome =
-                offer.protections().stream().anyMatch(ours -> ours.restriction().closes(EVERYWHERE))
+                offer.protections().stream().anyMatch(ours -> ours.restriction().closes(Route.EVERYWHERE))
                         ? "All applications then have " + summary
                         : "Applications that have no other protection become public"
                                 + (summary.isEmpty() ? "" : ", apart from " + summary);

@@ -14,6 +14,7 @@ import io.scrimplb.io.UntrustedText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. Configuration files are
@@ -86,6 +87,12 @@ public record FileDefaults(
 
         Place withLost(List<Protection> entries) {
             return new Place(origin, hashes, summary, store, true, Optional.of(entries));
+        }
+
+        Place without(Predicate<Protection> unwanted) {
+            List<Protection> rest =
+                    recorded().stream().filter(unwanted.negate()).toList();
+            return new Place(origin, hashes, summary, store, lost, Optional.of(rest));
         }
 
         String description() {

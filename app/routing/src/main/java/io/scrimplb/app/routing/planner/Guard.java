@@ -35,7 +35,7 @@ public record Guard(
         @JsonProperty(required = true) List<Protection> protections,
         @JsonInclude(NON_DEFAULT) long reopenedMillis,
         @JsonInclude(NON_DEFAULT) boolean sharesServer,
-        @JsonInclude(NON_EMPTY) List<String> heirs,
+        @JsonInclude(NON_EMPTY) List<Heir> heirs,
         Optional<Mark> removal,
         Optional<Mark> offline) {
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
@@ -53,6 +53,9 @@ public record Guard(
     private static final Comparator<Protection> NEWEST_FIRST =
             Comparator.comparingLong(Protection::timeMillis).reversed().thenComparing(Protection::key);
 
+    /** An application without domains, and the path of the shared server that the route has protected. */
+    public record Heir(String application, String path) {}
+
     /** Something that happened to an application, and when. */
     public record Mark(String application, long millis) {
         private static final Comparator<Mark> OLDEST_FIRST =
@@ -65,13 +68,16 @@ public record Guard(
 
     public Guard {
         Map<String, Protection> byKey = new HashMap<>();
-        protections.forEach(entry -> byKey.merge(entry.key(), entry, Protection::merge));
+        protections.forEach(entry -> byKey.merge(entry.key(), entry, Protection::later));
         List<Protection> sorted = byKey.values().stream().sorted(NEWEST_FIRST).toList();
         protections = Stream.concat(
                         sorted.stream().filter(entry -> !entry.ended()),
                         sorted.stream().filter(Protection::ended).limit(MAX_ENDED_ENTRIES))
                 .toList();
-        heirs = heirs.stream().distinct().sorted().toList();
+        heirs = heirs.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Heir::application).thenComparing(Heir::path))
+                .toList();
     }
 
     public static Guard of(Route route, List<Protection> protections) {
@@ -86,7 +92,7 @@ public record Guard(
         List<Protection> theirs = other.protections.stream()
                 .filter(entry -> other.reopenedMillis == reopenedMillis || entry.timeMillis() > reopenedMillis)
                 .toList();
-        boolean counts = other.reopenedMillis == reopenedMillis || !theirs.isEmpty();
+        boolean counts = other.reopenedMillis == reopenedMillis;
         return new Guard(
                 route,
                 concat(protections, theirs),
@@ -126,10 +132,14 @@ public record Guard(
                 latestMillis(), Mark.later(removal, offline).map(Mark::millis).orElse(0L));
     }
 
+    /** Records entries, each of which continues the history of the one that it follows. */
     Guard with(List<Protection> entries) {
-        return entries.isEmpty()
-                ? this
-                : new Guard(route, concat(protections, entries), reopenedMillis, sharesServer, heirs, removal, offline);
+        if (entries.isEmpty()) {
+            return this;
+        }
+        Map<String, Protection> byKey = new HashMap<>();
+        concat(protections, entries).forEach(entry -> byKey.merge(entry.key(), entry, Protection::combine));
+        return new Guard(route, List.copyOf(byKey.values()), reopenedMillis, sharesServer, heirs, removal, offline);
     }
 
     Guard withRoute(Route other) {
@@ -144,9 +154,9 @@ public record Guard(
         return new Guard(route, protections, reopenedMillis, true, heirs, removal, offline);
     }
 
-    Guard withHeir(String name) {
+    Guard withHeir(Heir heir) {
         return new Guard(
-                route, protections, reopenedMillis, sharesServer, concat(heirs, List.of(name)), removal, offline);
+                route, protections, reopenedMillis, sharesServer, concat(heirs, List.of(heir)), removal, offline);
     }
 
     Guard withRemoval(String name, long millis) {

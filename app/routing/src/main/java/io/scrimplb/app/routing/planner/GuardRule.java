@@ -1,9 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Coverage;
-import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Restriction.Layer;
-import io.scrimplb.app.model.application.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,16 +49,11 @@ final class GuardRule {
 
     private boolean isReplaced(Protection entry, Coverage part) {
         return offer.protections().stream()
-                .anyMatch(offered ->
-                        covers(offered, entry.withCoverage(part), guard.route()) && isNew(offered, entry, part));
+                .anyMatch(offered -> covers(offered, entry, part) && isNew(offered, entry, part));
     }
 
-    /** Returns whether one restriction has the kind and the paths of another. */
-    static boolean covers(Protection offered, Protection entry, Route route) {
-        boolean isOfKind = offered.kind() == entry.kind()
-                || (entry.kind() == Restriction.Kind.UNKNOWN
-                        && offered.restriction().closes(route));
-        return isOfKind && offered.coverage().includes(entry.coverage(), route);
+    private boolean covers(Protection offered, Protection entry, Coverage part) {
+        return offered.restriction().covers(entry.restriction().withCoverage(part), guard.route());
     }
 
     private boolean isNew(Protection offered, Protection entry, Coverage part) {
@@ -73,6 +66,7 @@ final class GuardRule {
         if (offered.layer() == entry.layer()) {
             // A variable or an included file changes a filter without changing the time of its definition.
             boolean hasChangedInPlace = known.isEmpty()
+                    && offer.present()
                     && since == entry.timeMillis()
                     && offered.application().equals(entry.application());
             return since > entry.timeMillis() || hasChangedInPlace;
@@ -83,9 +77,7 @@ final class GuardRule {
         }
         // A layer that has had such a filter all along has not taken over, even if that filter changes.
         return since > entry.timeMillis()
-                && recorded.stream()
-                        .noneMatch(other -> other.layer() == offered.layer()
-                                && covers(other, entry.withCoverage(part), guard.route()));
+                && recorded.stream().noneMatch(other -> other.layer() == offered.layer() && covers(other, entry, part));
     }
 
     private Optional<Protection> find(Protection offered) {
@@ -121,6 +113,14 @@ final class GuardRule {
 
     // ---- Recording
 
+    /** A filter that is too old to replace a lost one stays unrecorded, so that it is new once its file is saved again. */
+    boolean isTooOld(Protection offered) {
+        return find(offered).isEmpty()
+                && lost().stream()
+                        .anyMatch(
+                                entry -> entry.layer() == offered.layer() && covers(offered, entry, entry.coverage()));
+    }
+
     /**
      * Returns the guard after the route has been served with the offer.
      *
@@ -128,6 +128,7 @@ final class GuardRule {
      */
     Guard afterServing(boolean othersSayPublic) {
         Guard next = guard.with(offer.protections().stream()
+                .filter(offered -> !isTooOld(offered))
                 .map(offered -> offered.withDespitePublic(offer.publicMillis().isPresent()
                         || (othersSayPublic
                                 && find(offered).map(Protection::despitePublic).orElse(true))))

@@ -158,12 +158,14 @@ final class Guards {
                 .max()
                 .orElse(0);
         List<Protection> entries = routes.stream()
+                .filter(candidate.source()::allows)
                 .flatMap(route -> of(route).protections().stream())
                 .filter(entry -> entry.application().equals(candidate.name()))
                 .toList();
         return Guard.of(candidate.routes().get(0), entries).inForce().stream()
                 .filter(entry -> entry.timeMillis() > reopened)
-                .filter(entry -> candidate.source().isLimited() || !entry.limited())
+                .filter(entry -> entry.layer() == Layer.OVERRIDE
+                        || entry.limited() == candidate.source().isLimited())
                 // Before state format 4, an application could leave its protection behind on purpose.
                 .filter(entry -> entry.kind() != Restriction.Kind.UNKNOWN
                         || entry.timeMillis() > candidate.definition().timeMillis())
@@ -289,9 +291,9 @@ final class Guards {
     }
 
     /** See {@link Guard#heirs}. */
-    void recordHeir(Route route, String name) {
+    void recordHeir(Route route, Guard.Heir heir) {
         if (store.isGuarded(route)) {
-            store.put(of(route).withHeir(name));
+            store.put(of(route).withHeir(heir));
         }
     }
 

@@ -218,27 +218,43 @@ final class Inheritance {
         applications.forEach((name, other) -> {
             if (!ownOf(name).isEmpty()
                     && !name.equals(heir.name())
-                    && isHeir(heir, routes.routesOf(name), other.members())) {
+                    && !sharedPaths(heir, routes.routesOf(name), other.members())
+                            .isEmpty()) {
                 ownOf(name).forEach(rule -> asOnServer(rule, other).forEach(rules::add));
             }
         });
         routes.unserved().forEach((route, guard) -> {
             List<Candidate> heldBack =
                     Stream.ofNullable(routes.heldBack().get(route)).toList();
-            if (route.kind() == Route.Kind.HTTP && isHeir(heir, List.of(route), heldBack)) {
+            List<String> paths =
+                    route.kind() == Route.Kind.HTTP ? sharedPaths(heir, List.of(route), heldBack) : List.of();
+            if (paths.contains("/")) {
                 rules.addAll(lost(guard));
+            } else if (!paths.isEmpty()) {
+                lost(guard)
+                        .forEach(rule ->
+                                rule.within(Conditions.of(List.of(), paths)).forEach(rules::add));
             }
         });
         return rules;
     }
 
-    /** The guards remember a shared server, because a definition that is gone or stopped no longer names its server. */
-    private boolean isHeir(MergedApplication heir, List<Route> guarded, List<Candidate> definitions) {
+    /**
+     * Returns the paths of a server that some routes protect and the heir reaches. The guards remember them, because a
+     * definition that is gone or stopped no longer names its server.
+     */
+    private List<String> sharedPaths(MergedApplication heir, List<Route> guarded, List<Candidate> definitions) {
+        Stream<Guard.Heir> known = guarded.stream().flatMap(route -> guards.of(route).heirs().stream());
+        List<Guard.Heir> links = new ArrayList<>(
+                known.filter(link -> link.application().equals(heir.name())).toList());
         if (heir.sharesServerWith(definitions)) {
-            guarded.forEach(route -> guards.recordHeir(route, heir.name()));
-            return true;
+            for (Route route : guarded) {
+                var link = new Guard.Heir(heir.name(), definitions.get(0).rewritesPaths() ? "/" : route.path());
+                guards.recordHeir(route, link);
+                links.add(link);
+            }
         }
-        return guarded.stream().anyMatch(route -> guards.of(route).heirs().contains(heir.name()));
+        return links.stream().map(Guard.Heir::path).distinct().toList();
     }
 
     /** Returns a rule for the paths that its application's server sees. After a rewrite, those can be any. */

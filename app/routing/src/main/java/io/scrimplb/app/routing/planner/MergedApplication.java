@@ -100,9 +100,7 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
     }
 
     boolean rewritesPaths() {
-        return first.settings().filters().stream()
-                .anyMatch(filter -> filter.unconditional() instanceof RewriteSpec rewrite
-                        && !rewrite.path().isEmpty());
+        return first.rewritesPaths();
     }
 
     /** Returns whether all running definitions say {@code public: true}, so that none speaks for another's endpoints. */

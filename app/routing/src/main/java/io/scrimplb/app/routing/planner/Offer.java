@@ -25,6 +25,8 @@ import java.util.function.Predicate;
  * @param labelled the origin of a container that has the label of {@code docker.constraint}
  * @param turnedOff the kinds of the definition's filters that its override turns off
  * @param limited whether the source has a limited invitation
+ * @param present false for the saved definition of an absent machine
+ *
  */
 record Offer(
         String application,
@@ -33,11 +35,12 @@ record Offer(
         OptionalLong publicMillis,
         Optional<Origin> labelled,
         Set<Restriction.Kind> turnedOff,
-        boolean limited) {
+        boolean limited,
+        boolean present) {
 
     /** Returns the offer of settings that have nothing but filters. */
     static Offer of(List<Protection> protections, Set<String> hashes) {
-        return new Offer("", protections, hashes, OptionalLong.empty(), Optional.empty(), Set.of(), false);
+        return new Offer("", protections, hashes, OptionalLong.empty(), Optional.empty(), Set.of(), false, true);
     }
 
     static Offer of(Definition definition, RegistryPolicy policy) {
@@ -82,7 +85,8 @@ record Offer(
                 publicMillis,
                 Optional.of(origin).filter(Origin::hasConstraintLabel),
                 defaults.turnedOff(application),
-                limited);
+                limited,
+                !definition.source().isAbsent());
     }
 
     /** Returns whether the definition has a restriction that the other offer lacks. */
@@ -91,13 +95,13 @@ record Offer(
     }
 
     Offer withoutPublic() {
-        return new Offer(application, protections, hashes, OptionalLong.empty(), labelled, turnedOff, limited);
+        return new Offer(application, protections, hashes, OptionalLong.empty(), labelled, turnedOff, limited, present);
     }
 
     /** Returns a copy that has only some of its restrictions. The others still count as kept. */
     Offer withOnly(Predicate<Protection> wanted) {
         List<Protection> some = protections.stream().filter(wanted).toList();
-        return new Offer(application, some, hashes, publicMillis, labelled, turnedOff, limited);
+        return new Offer(application, some, hashes, publicMillis, labelled, turnedOff, limited, present);
     }
 
     /** Returns the offer that the definition would make if it were saved again. */
@@ -112,6 +116,7 @@ record Offer(
                 publicMillis.isPresent() ? OptionalLong.of(Definition.UNSAVED) : publicMillis,
                 labelled,
                 turnedOff,
-                limited);
+                limited,
+                present);
     }
 }

@@ -40,7 +40,7 @@ public record OutdatedDefinition(Definition definition, Route route, String url,
                 || edited.origin().endings().stream()
                         .anyMatch(ending -> ending.hashes().contains(Ending.LOST))
                 || Restriction.in(edited.withSettings(added)).stream()
-                        .anyMatch(restriction -> GuardRule.covers(Protection.of(restriction, "", 0), required, route));
+                        .anyMatch(restriction -> restriction.covers(required.restriction(), route));
         return protects && present.hasRoutesOf(edited) ? Optional.empty() : Optional.of(advice());
     }
 

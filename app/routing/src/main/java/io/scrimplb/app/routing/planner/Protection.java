@@ -32,14 +32,17 @@ public record Protection(
         @JsonInclude(NON_DEFAULT) boolean despitePublic,
         @JsonInclude(NON_DEFAULT) boolean ended) {
 
-    /** Orders two states of one entry. */
+    /** Orders all states of one entry, so that load balancers agree on the last in whichever order they hear of them. */
     private static final Comparator<Protection> OLDEST_FIRST = Comparator.comparingLong(Protection::timeMillis)
             .thenComparing(Protection::ended)
             .thenComparing(entry -> entry.kind() != Restriction.Kind.UNKNOWN)
             .thenComparing(Protection::despitePublic)
             .thenComparing(Protection::application)
             .thenComparing(Protection::layerHash)
-            .thenComparing(entry -> entry.restriction().toString());
+            .thenComparing(entry -> entry.restriction().toString())
+            .thenComparingLong(entry -> -entry.sinceMillis())
+            .thenComparingLong(Protection::configMillis)
+            .thenComparing(entry -> !entry.limited());
 
     /** Returns the entry for a restriction that only its time describes further. */
     public static Protection of(Restriction restriction, String application, long timeMillis) {
@@ -67,12 +70,14 @@ public record Protection(
         return restriction.coverage();
     }
 
-    /** Combines two states of one entry, in any order. */
-    Protection merge(Protection other) {
-        if (equals(other)) {
-            return this;
-        }
-        Protection later = OLDEST_FIRST.compare(this, other) >= 0 ? this : other;
+    /** Returns the later of two states of one entry. */
+    Protection later(Protection other) {
+        return equals(other) || OLDEST_FIRST.compare(this, other) >= 0 ? this : other;
+    }
+
+    /** Returns the later of two states, with what the earlier one knows of the filter's past. It is never before either. */
+    Protection combine(Protection other) {
+        Protection later = later(other);
         if (ended != other.ended) {
             return later;
         }

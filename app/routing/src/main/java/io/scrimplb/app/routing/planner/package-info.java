@@ -7,12 +7,12 @@
  * <ol>
  * <li>{@code Admission} accepts or refuses each definition as a whole. {@code EndpointAddressRules} checks its address.
  * <li>The accepted definitions are sorted by {@code Candidate.ORDER}.
- * <li>{@code Guards} lifts the protection that was taken out on purpose, and holds back the definitions that would open
+ * <li>{@code Guards} ends the protection that a command has removed, and holds back the definitions that would open
  * a protected route.
  * <li>{@code MergedApplication} combines the definitions with one name, and decides which versions serve.
  * <li>{@code RouteAssignment} gives each route to the first application in that order, and sets the guards. It closes
- * the remaining routes that are guarded or belong to a refused definition. If a guard has changed, the steps so far are
- * repeated.
+ * the remaining routes that are guarded or belong to a refused definition.
+ * <li>{@code Inheritance} adds the protection of the routes above. If a guard has changed, the steps so far are repeated.
  * <li>{@code Listeners}, {@code Upstreams} and {@code AuthBinding} write the spec of the {@link
  * io.scrimplb.app.routing.planner.Plan}.
  * </ol>

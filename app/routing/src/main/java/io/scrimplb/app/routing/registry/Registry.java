@@ -582,7 +582,7 @@ public final class Registry {
         DefaultsCheck present = checkDefaults();
         DefaultsCheck trial = checkDefaults(present.entry(clock.instant()), next.with(policy.shared()));
         refusedLoss = present.error().isPresent() ? List.of() : trial.lost();
-        return trial.loss().filter(loss -> !refusedLoss.isEmpty());
+        return trial.refusal().filter(loss -> !refusedLoss.isEmpty());
     }
 
     /** Returns this load balancer's entry for the filters of all applications. */

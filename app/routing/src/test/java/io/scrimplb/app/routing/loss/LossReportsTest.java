@@ -45,6 +45,7 @@ class LossReportsTest {
 
     private final TestClock clock = new TestClock();
     private final List<ClusterEvent> events = new ArrayList<>();
+    private final List<String> inherited = new ArrayList<>();
     private ManualWorker disk;
     private SavedStates files;
     private LossReports reports;
@@ -56,7 +57,7 @@ class LossReportsTest {
     void start() {
         disk = new ManualWorker();
         files = new SavedStates(new StateDirectory(state), name -> disk);
-        reports = new LossReports("lb", files, events::add, clock);
+        reports = new LossReports("lb", files, this::record, clock);
         reports.open(new FeatureContext());
     }
 
@@ -64,6 +65,14 @@ class LossReportsTest {
     void stop() {
         disk.runDue();
         files.close();
+    }
+
+    private void record(ClusterEvent event) {
+        if (event.kind().equals("protection-inherited")) {
+            inherited.add(event.message());
+        } else {
+            events.add(event);
+        }
     }
 
     private void restart() {
@@ -211,6 +220,17 @@ class LossReportsTest {
         serve(wiki("{PASSWORD}"), site("api", "wiki.test/api", ""));
 
         assertThat(events).isEmpty();
+    }
+
+    @Test
+    void aRouteThatBeginsToInheritIsNamedOnce() {
+        Application api = site("api", "wiki.test/api", "");
+        serve(wiki(""), api);
+        serve(wiki("{PASSWORD}"), api);
+        restart();
+        serve(wiki("{PASSWORD}"), api);
+
+        assertThat(inherited).singleElement().asString().contains("api inherits a password from wiki", "public: true");
     }
 
     @ParameterizedTest

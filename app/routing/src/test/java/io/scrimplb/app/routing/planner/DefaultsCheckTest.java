@@ -5,6 +5,7 @@ import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -14,6 +15,7 @@ import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource
 import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
+import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
@@ -61,6 +63,12 @@ class DefaultsCheckTest {
         return serves();
     }
 
+    /** Removes the document's filters in the console. */
+    private boolean servesAfterEnding(long stamp, Long... ancestors) {
+        own = check().entryAfter(new Ending(shared.defaults().layer().accessHashes(), stamp), NOW);
+        return servesWithDocument(OPEN, stamp, ancestors);
+    }
+
     private void continueOnASecondLoadBalancer() {
         table = List.of(own);
         own = FileDefaults.none("id2", "lb2");
@@ -84,10 +92,10 @@ class DefaultsCheckTest {
     }
 
     @Test
-    void anOlderFileServesOnlyIfItAdmitsNobodyElse() {
+    void anOlderFileServesOnlyIfItHasTheSameFilters() {
         servesWithFile("a", networks(101), 9);
-        assertThat(servesWithFile("a", networks(100), 5)).isTrue();
-        assertThat(servesWithFile("a", networks(1), 4)).isTrue();
+        assertThat(servesWithFile("a", networks(100), 5)).isFalse();
+        assertThat(servesWithFile("a", networks(101), 6)).isTrue();
 
         assertThat(servesWithFile("a", OPEN, 7)).isFalse();
         assertThat(servesWithFile("a", networks(2), 3)).isFalse();
@@ -97,18 +105,18 @@ class DefaultsCheckTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            'allow': ['::1', '::2']                              | 'allow': '::1', 'when': {'paths': '/a'}     | false
-            'allow': ['::1', '::2'], 'when': {'paths': '/a'}     | 'allow': '::1', 'when': {'paths': '/a'}     | true
-            'allow': ['::1', '::2']                              | 'deny': '::1'                               | false
-            'deny': ['::1', '::2']                               | 'deny': '::1'                               | false
-            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x', 'emails': ['a@b.c']} | true
-            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'y', 'emails': ['a@b.c']} | false
-            'auth': {'login': 'x', 'emails': ['a@b.c', 'd@b.c']} | 'auth': {'login': 'x'}                      | false
+            'allow': '::1'                          | 'allow': '::2'                          | true
+            'allow': '::1'                          | 'allow': '::1', 'when': {'paths': '/a'} | false
+            'allow': '::1', 'when': {'paths': '/a'} | 'allow': '::2'                          | true
+            'allow': '::1'                          | 'deny': '::1'                           | false
+            'allow': '::1'                          | 'auth': {'login': 'x'}                  | false
+            'auth': {'login': 'x'}                  | 'auth': {'login': 'y'}                  | true
+            'deny': '::1'                           | 'deny': '::2'                           | true
             """)
-    void anOlderFilterNeedsTheSameKindAndCondition(String recorded, String older, boolean serves) {
-        servesWithFile("a", ("{'filters': [{" + recorded + "}]}").replace('\'', '"'), 2);
+    void aNewerFilterNeedsTheSameKindAndPaths(String recorded, String newer, boolean serves) {
+        servesWithFile("a", ("{'filters': [{" + recorded + "}]}").replace('\'', '"'), 1);
 
-        assertThat(servesWithFile("a", ("{'filters': [{" + older + "}]}").replace('\'', '"'), 1))
+        assertThat(servesWithFile("a", ("{'filters': [{" + newer + "}]}").replace('\'', '"'), 2))
                 .isEqualTo(serves);
     }
 
@@ -135,12 +143,12 @@ class DefaultsCheckTest {
     }
 
     @Test
-    void anEditThatMissedTheFiltersWithdrawsNothingButMissingManyEditsClosesNothing() {
+    void aDocumentLosesItsFiltersOnlyByAnEnding() {
         servesWithDocument(ALLOW, 2, 1L);
+        assertThat(servesWithDocument(OPEN, 3, 2L)).isFalse();
 
-        assertThat(servesWithDocument(OPEN, 3, 1L)).isFalse();
-        assertThat(servesWithDocument(OPEN, 20, LongStream.range(11, 20).boxed().toArray(Long[]::new)))
-                .isTrue();
+        servesWithDocument(ALLOW, 4, 3L);
+        assertThat(servesAfterEnding(5, 4L)).isTrue();
     }
 
     @Test
@@ -171,7 +179,7 @@ class DefaultsCheckTest {
         FileDefaults closed = own;
         own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
-        assertThat(servesWithFile("a", OPEN, 6)).isTrue();
+        assertThat(servesWithFile("a", ALLOW, 6)).isTrue();
 
         own = closed;
         shared = documents;
@@ -223,7 +231,7 @@ class DefaultsCheckTest {
 
         assertThat(serves()).isFalse();
         assertThat(servesWithDocument(ALLOW, 2)).isTrue();
-        assertThat(servesWithDocument(OPEN, 3, 2L)).isTrue();
+        assertThat(servesAfterEnding(3, 2L)).isTrue();
     }
 
     @Test
@@ -266,32 +274,46 @@ class DefaultsCheckTest {
     }
 
     @Test
-    void filtersFromAnUnknownFileAreWithdrawnByAnyFileThatIsPresent() throws Exception {
+    void filtersOfAnEarlierReleaseYieldOnlyToNewerProtection() throws Exception {
         own = Json.read(Json.parse("""
                 {"id": "id1", "machine": "lb1", "hashes": ["abc"], "stamp-millis": 9, "updated-millis": 9, "places": [
                   {"origin": {"kind": "file", "id": "", "time-millis": 9}, "summary": "access filters", "hashes": ["abc"]}]}
                 """), FileDefaults.class);
 
         assertThat(serves()).isFalse();
-        assertThat(servesWithFile("a", OPEN, 1)).isTrue();
+        assertThat(servesWithFile("a", OPEN, 10)).isFalse();
+        assertThat(servesWithFile("a", ALLOW, 10)).isTrue();
     }
 
     @Test
-    void anotherFileOfTheSameAgeReplacesNothing() {
+    void aVariableChangesAFilterWithoutChangingTheTimeOfItsFile() {
         servesWithFile("a", ALLOW, 5);
 
-        assertThat(servesWithFile("b", OTHER_ALLOW, 5)).isFalse();
+        assertThat(servesWithFile("a", OTHER_ALLOW, 5)).isTrue();
+        assertThat(servesWithFile("a", OPEN, 5)).isFalse();
     }
 
     @Test
     void aLaterFileWithOnlySomeOfTheLostFiltersServesOnlyOnceReopened() {
-        servesWithFile("a", "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}", 5);
+        servesWithFile("a", Definitions.keys(Definitions.password("ann"), "'allow': '192.0.2.0/24'"), 5);
         assertThat(check().reopening(List.of(), NOW)).isEmpty();
 
         assertThat(servesWithFile("b", ALLOW, 6)).isFalse();
 
         own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
+    }
+
+    @Test
+    void aKindThatAPeerGainsBindsALoadBalancerWhateverOtherFiltersItHas() {
+        servesWithFile("a", Definitions.keys(Definitions.password("ann")), 1);
+        continueOnASecondLoadBalancer();
+
+        assertThat(servesWithFile("a", ALLOW, 2)).isFalse();
+
+        own = check().reopening(List.of(), NOW).orElseThrow().entry();
+        assertThat(serves()).isTrue();
+        assertThat(check().differenceFrom("lb1")).isPresent();
     }
 
     @Test

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.planner;
 
-import static io.scrimplb.app.model.application.Origin.OuterSetting.CONFIGURATION_FILE;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.PUBLIC;
 import static io.scrimplb.app.routing.registry.Definitions.container;
 import static io.scrimplb.app.routing.registry.Definitions.file;
 import static io.scrimplb.app.routing.registry.Definitions.stopped;
@@ -37,6 +37,7 @@ class GuardSuccessionTest {
     private static final String DENY = "{\"filters\": [{\"deny\": \"192.0.2.7\"}]}";
     private static final String ALLOW_AND_DENY =
             "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}, {\"deny\": \"192.0.2.7\"}]}";
+    private static final String OTHER_ALLOW_AND_DENY = ALLOW_AND_DENY.replace("/24", "/25");
     private static final Application ADMIN = file("admin", URL, ALLOW, 10);
 
     private final TestCluster cluster = new TestCluster().backend("web", file("site", "a.test/", OPEN, 1));
@@ -63,7 +64,7 @@ class GuardSuccessionTest {
     @Test
     void aRouteThatIsProtectedAgainIsGuardedAgain() {
         run("one", ADMIN);
-        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+        assertThat(run("one", file("admin", URL, PUBLIC, 11))).isEqualTo("admin open");
 
         serveAndRemove("one", file("admin", URL, ALLOW, 12));
 
@@ -71,13 +72,14 @@ class GuardSuccessionTest {
     }
 
     @Test
-    void aSourceThatWasReplacedNoLongerLiftsTheGuard() {
+    void noSourceLiftsTheGuardByOmission() {
         serveAndRemove("one", ADMIN);
         serveAndRemove("two", file("successor", URL, ALLOW, 20));
 
         assertThat(run("one", file("admin", URL, OPEN, 30))).isEqualTo("503");
         run("one");
-        assertThat(run("two", file("successor", URL, OPEN, 30))).isEqualTo("successor open");
+        assertThat(run("two", file("successor", URL, OPEN, 30))).isEqualTo("503");
+        assertThat(run("two", file("successor", URL, PUBLIC, 31))).isEqualTo("successor open");
     }
 
     @Test
@@ -102,14 +104,14 @@ class GuardSuccessionTest {
         run("one", starting(container("admin", URL, ALLOW, 10)));
         assertThat(run("one")).isEqualTo("503");
 
-        assertThat(run("one", container("admin", URL, OPEN, 11))).isEqualTo("admin open");
+        assertThat(run("one", container("admin", URL, PUBLIC, 11))).isEqualTo("admin open");
     }
 
     @Test
-    void aContainerThatHasOnlyBeenSeenStoppedGuardsNothing() {
+    void aContainerThatHasOnlyBeenSeenStoppedGuardsItsRoute() {
         run("one", stopped(container("admin", URL, ALLOW, 10)));
 
-        assertThat(run("one")).isEqualTo("site open");
+        assertThat(run("one")).isEqualTo("503");
     }
 
     @Test
@@ -126,8 +128,8 @@ class GuardSuccessionTest {
         run("one", ADMIN);
         assertThat(run("one", file("admin", URL, ALLOW, 8))).isEqualTo("admin protected");
 
-        assertThat(run("one", file("admin", URL, OPEN, 9))).isEqualTo("503");
-        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+        assertThat(run("one", file("admin", URL, PUBLIC, 9))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, PUBLIC, 11))).isEqualTo("admin open");
     }
 
     @Test
@@ -171,7 +173,8 @@ class GuardSuccessionTest {
         assertThat(share(edit, 4, 3L, 1L)).isEqualTo("503");
 
         assertThat(share("'allow': '192.0.2.0/25'", 5, 4L, 3L, 1L)).isEqualTo("admin protected");
-        assertThat(share(edit, 6, 5L, 4L, 3L, 1L)).isEqualTo("admin open");
+        assertThat(share(edit, 6, 5L, 4L, 3L, 1L)).isEqualTo("503");
+        assertThat(share(edit + ", 'public': true", 7, 6L)).isEqualTo("admin open");
     }
 
     @Test
@@ -180,7 +183,7 @@ class GuardSuccessionTest {
             assertThat(share("'allow': '192.0.2.0/24'", stamp, stamp - 1)).isEqualTo("admin protected");
         }
 
-        assertThat(share("'compress': false", 101, 100L)).isEqualTo("admin open");
+        assertThat(share("'public': true", 101, 100L)).isEqualTo("admin open");
     }
 
     @Test
@@ -202,14 +205,13 @@ class GuardSuccessionTest {
     }
 
     @Test
-    void onlyItsOwnSourceOpensAPathByGrowingToCoverIt() {
-        Application grown = file("admin", "a.test/", OPEN, 11);
+    void anApplicationOpensItsPathByGrowingToCoverItOnlyIfItSaysSo() {
         serveAndRemove("one", ADMIN);
 
-        assertThat(run("two", grown)).isEqualTo("503");
-        run("two");
+        assertThat(run("one", file("admin", "a.test/", OPEN, 11))).isEqualTo("503");
+        assertThat(run("one", file("other", "a.test/", PUBLIC, 12))).isEqualTo("503");
 
-        assertThat(run("one", grown)).isEqualTo("admin open");
+        assertThat(run("one", file("admin", "a.test/", PUBLIC, 13))).isEqualTo("admin open");
         assertThat(run("one")).isEqualTo("site open");
     }
 
@@ -238,7 +240,8 @@ class GuardSuccessionTest {
                 .as("the former source no longer opens the path")
                 .isEqualTo("503");
         run("one");
-        assertThat(run("web", file("site", "a.test/", OPEN, 14))).isEqualTo("site open");
+        assertThat(run("web", file("site", "a.test/", OPEN, 14))).isEqualTo("503");
+        assertThat(run("web", file("site", "a.test/", PUBLIC, 15))).isEqualTo("site open");
     }
 
     @Test
@@ -279,20 +282,18 @@ class GuardSuccessionTest {
 
         assertThat(Definitions.answer(cluster.registry.spec(), before)).isIn("503", "404");
         String hint = cluster.problems().toString();
-        assertThat(hint)
-                .contains(
-                        "'touch admin.yaml'",
-                        after.replace("/", ":8080/") + " was served for admin with an allow list");
+        assertThat(hint).contains("was served for admin with an allow list");
         cluster.reopen("lb", hint.replaceFirst(".*'scrimp reopen \"?([^\"']+).*", "$1"));
         assertThat(Definitions.answer(cluster.registry.spec(), before)).isEqualTo("admin open");
     }
 
     @Test
-    void anOlderFileServesItsFormerRouteOnceItIsTouched() {
+    void protectionFollowsAnApplicationToAnotherRouteUntilANewerFileSaysPublic() {
         run("one", file("admin", "b.test/", ALLOW, 10));
-        assertThat(run("one", file("admin", URL, OPEN, 5))).isEqualTo("site open");
+        assertThat(run("one", file("admin", URL, PUBLIC, 5))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("503");
 
-        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+        assertThat(run("one", file("admin", URL, PUBLIC, 12))).isEqualTo("admin open");
     }
 
     @Test
@@ -303,12 +304,12 @@ class GuardSuccessionTest {
     }
 
     @Test
-    void anotherMachineIsNotHeldBackByAGuardOnAnotherRoute() {
+    void anotherApplicationIsNotHeldBackByAGuardOnAnotherRoute() {
         serveAndRemove("one", ADMIN);
 
-        run("two", file("admin", "b.test/", OPEN, 5));
+        run("two", file("other", "b.test/", OPEN, 5));
 
-        assertThat(Definitions.answer(cluster.registry.spec(), "b.test/")).isEqualTo("admin open");
+        assertThat(Definitions.answer(cluster.registry.spec(), "b.test/")).isEqualTo("other open");
     }
 
     @Test
@@ -318,7 +319,7 @@ class GuardSuccessionTest {
         run("one", file("admin", "b.test/", OPEN, 10));
         loseSharedConfiguration();
 
-        assertThat(run("one", file("admin", URL, OPEN, 5))).isEqualTo("site open");
+        assertThat(run("one", file("admin", URL, OPEN, 5))).isEqualTo("503");
     }
 
     @ParameterizedTest
@@ -379,18 +380,17 @@ class GuardSuccessionTest {
     void anOlderContainerStaysOutEvenWithMoreFilters() {
         run("one", container("admin", URL, ALLOW, 10));
 
-        assertThat(run("one", container("admin", URL, ALLOW_AND_DENY, 9))).isEqualTo("503");
+        assertThat(run("one", container("admin", URL, OTHER_ALLOW_AND_DENY, 9))).isEqualTo("503");
     }
 
     @Test
-    void aLaterDefinitionDropsOneOfItsFiltersOnlyIfItHasSeenTheSettingThatAddedIt() {
-        Application before = file("admin", URL, ALLOW_AND_DENY, 10);
-        Application after = file("admin", URL, ALLOW, 11);
-        run("one", before.withOrigin(before.origin().withConsulted(CONFIGURATION_FILE, true)));
+    void aLaterDefinitionMayDropADenyListButNoProtection() {
+        String both = Definitions.keys(Definitions.password("ann"), "'allow': '192.0.2.0/24'");
+        run("one", file("admin", URL, ALLOW_AND_DENY, 10));
+        assertThat(run("one", file("admin", URL, ALLOW, 11))).isEqualTo("admin protected");
 
-        assertThat(run("one", after)).isEqualTo("503");
-        assertThat(run("one", after.withOrigin(after.origin().withConsulted(CONFIGURATION_FILE, false))))
-                .isEqualTo("admin protected");
+        run("one", file("admin", URL, both, 12));
+        assertThat(run("one", file("admin", URL, ALLOW, 13))).isEqualTo("503");
     }
 
     @Test
@@ -408,7 +408,7 @@ class GuardSuccessionTest {
     @Test
     void anOverrideThatProtectsAnOpenedRouteWhileTheMachineIsAbsentIsGuarded() {
         run("one", ADMIN);
-        run("one", file("admin", URL, OPEN, 11));
+        run("one", file("admin", URL, PUBLIC, 11));
         cluster.leave("one");
         cluster.decide("applications", "admin", ALLOW);
         assertThat(answer()).isEqualTo("admin protected");
@@ -423,7 +423,7 @@ class GuardSuccessionTest {
         run("one", ADMIN);
         Registry behind = cluster.restarted();
         behind.restore(cluster.registry.backendsToSave());
-        run("one", file("admin", URL, OPEN, 11));
+        run("one", file("admin", URL, PUBLIC, 11));
         behind.mergeGuards(cluster.guards);
         behind.onGuardsChanged(cluster.registry::mergeGuards);
         run("one");
@@ -471,11 +471,11 @@ class GuardSuccessionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"one, false, 11, 503", "one, true, 10, 503", "two, true, 11, 503", "one, true, 11, admin open"})
+    @CsvSource({"one, false, 11, 503", "one, true, 10, 503", "two, true, 9, 503", "one, true, 11, admin protected"})
     void theLastWordOfAnAbsentMachineCanChangeItsOwnFiltersButNotRemoveThem(
-            String machine, boolean denies, long time, String expected) {
+            String machine, boolean protects, long time, String expected) {
         run("one", ADMIN);
-        var unaware = new TestCluster().backend(machine, file("admin", URL, denies ? DENY : OPEN, time));
+        var unaware = new TestCluster().backend(machine, file("admin", URL, protects ? OTHER_ALLOW : DENY, time));
         Registry restarted = cluster.restarted();
 
         restarted.mergeGuards(cluster.guards);
@@ -534,14 +534,16 @@ class GuardSuccessionTest {
     @Test
     void filtersThatChangeWithoutANewTimeReplaceTheGuardAtAPeerToo() {
         run("one", file("admin", URL, OTHER_ALLOW, 10));
-        run("one", ADMIN);
-        run("one", file("admin", URL, OTHER_ALLOW, 10));
+        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
         var peer = new TestCluster();
 
         cluster.guards.forEach(guard -> peer.registry.mergeGuards(List.of(guard)));
 
-        assertThat(Definitions.answer(peer.backend("two", ADMIN).registry.spec(), URL))
-                .isEqualTo("503");
+        peer.backend("two", file("admin", URL, OTHER_ALLOW, 9));
+        assertThat(Definitions.answer(peer.registry.spec(), URL)).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10)))
+                .as("changed back")
+                .isEqualTo("admin protected");
     }
 
     @Test
@@ -558,11 +560,16 @@ class GuardSuccessionTest {
     void aFileThatALaterTimeWouldAdmitIsListedAsOutdated() {
         serveAndRemove("one", ADMIN);
 
-        run("one", file("admin", URL, OPEN, 9));
-        run("two", file("same-age", URL, OTHER_ALLOW, 10), file("never-admitted", URL, OPEN, 9));
+        run("one", file("admin", URL, PUBLIC, 9), file("never-admitted", URL, OPEN, 9));
+        assertThat(outdated()).containsExactly("admin");
 
-        assertThat(cluster.registry.status().outdated())
+        run("one", file("same-age", URL, OTHER_ALLOW, 10));
+        assertThat(outdated()).containsExactly("same-age");
+    }
+
+    private List<String> outdated() {
+        return cluster.registry.status().outdated().stream()
                 .map(outdated -> outdated.definition().application().name())
-                .containsExactlyInAnyOrder("admin", "same-age");
+                .toList();
     }
 }

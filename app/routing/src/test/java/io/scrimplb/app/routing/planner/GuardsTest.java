@@ -3,17 +3,20 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
 import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.PUBLIC;
 import static io.scrimplb.app.routing.registry.Definitions.container;
 import static io.scrimplb.app.routing.registry.Definitions.file;
 import static io.scrimplb.app.routing.registry.Definitions.stopped;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -33,6 +36,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -186,7 +190,7 @@ class GuardsTest {
 
         assertThat(run("one", renamed)).isEqualTo("503");
 
-        cluster.decide("applications", "admin", OPEN);
+        cluster.editOverride("admin", OPEN);
         assertThat(answer()).isEqualTo("renamed open");
     }
 
@@ -234,7 +238,8 @@ class GuardsTest {
         assertThat(run("one", behindEntryPoint(OTHER_ALLOW, 3, 10))).isEqualTo("503");
         assertThat(run("one", behindEntryPoint(ALLOW, 4, 10))).isEqualTo("admin protected");
         assertThat(run("one", behindEntryPoint(OPEN, 5, 15))).isEqualTo("503");
-        assertThat(run("one", behindEntryPoint(OPEN, 6, 30))).isEqualTo("admin open");
+        assertThat(run("one", behindEntryPoint(OPEN, 6, 30))).isEqualTo("503");
+        assertThat(run("one", behindEntryPoint(OTHER_ALLOW, 7, 30))).isEqualTo("admin protected");
     }
 
     @Test
@@ -259,9 +264,15 @@ class GuardsTest {
     }
 
     private static Application behindEntryPoint(String filters, int created, long configMillis) {
-        Application plain = container("admin", URL, filters, created);
+        return withOuterFilters(container("admin", URL, filters, created), Layer.TRAEFIK, configMillis);
+    }
+
+    /** Returns a container whose filters all come from the settings for containers. */
+    private static Application withOuterFilters(Application plain, Layer layer, long configMillis) {
+        List<String> hashes = plain.options().settings().accessHashes();
+        Map<String, Layer> layers = hashes.stream().collect(Collectors.toMap(hash -> hash, hash -> layer));
         return plain.withOrigin(plain.origin()
-                .withConsulted(Origin.OuterSetting.DOCKER_ENTRYPOINTS, !filters.equals(OPEN))
+                .withAttribution(new Origin.Attribution(false, layers, hashes))
                 .withConfigMillis(configMillis));
     }
 
@@ -270,13 +281,13 @@ class GuardsTest {
         Application plain = container("admin", URL, ALLOW, 1);
         var earlier = new TestCluster();
         earlier.backend("one", plain).registry.spec();
-        String saved = Json.text(earlier.guards.get(0)).replaceAll(",\"filters\":\\[.*?]", "");
-        assertThat(saved).doesNotContain("filters", "protected-by");
-        cluster.registry.mergeGuards(List.of(Json.read(Json.parse(saved), Guard.class)));
+        ObjectNode saved = (ObjectNode) Json.parse(Json.text(StoredGuard.of(earlier.guards.get(0))));
+        saved.remove("guard");
+        ((ObjectNode) saved.get("protections").get(0)).put("source", "one CONTAINER admin");
+        cluster.registry.mergeGuards(List.of(Json.read(saved, StoredGuard.class).toGuard()));
         assertThat(answer()).isEqualTo("503");
 
-        Origin constrained = plain.origin().withConsulted(Origin.OuterSetting.DOCKER_CONSTRAINT, true);
-        assertThat(run("one", plain.withOrigin(constrained))).isEqualTo("admin protected");
+        assertThat(run("one", withOuterFilters(plain, Layer.CONSTRAINT, 0))).isEqualTo("admin protected");
 
         assertThat(run("one", container("admin", URL, OPEN, 2))).isEqualTo("503");
         assertThat(run("one", container("admin", URL, "{\"filters\": [{\"deny\": \"10.0.0.1\"}]}", 3)))
@@ -295,22 +306,20 @@ class GuardsTest {
         assertThat(answer()).isEqualTo("503");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void anEditThatMissedTheProtectionClosesTheRouteUntilTheFilterIsRestored(boolean open) {
-        String edit = open ? OPEN : OTHER_ALLOW;
+    @Test
+    void anEditThatMissedTheProtectionClosesTheRouteUntilTheFilterIsRestoredOrEnded() {
         cluster.decide("applications", "admin", ALLOW);
         run("one", file("admin", URL, OPEN, 1));
 
-        cluster.overrideUnaware("admin", edit);
+        cluster.overrideUnaware("admin", OPEN);
         assertThat(answer()).isEqualTo("503");
-        cluster.decide("applications", "admin", OPEN);
+        cluster.editOverride("admin", OPEN);
         assertThat(answer()).isEqualTo("503");
 
-        cluster.decide("applications", "admin", ALLOW);
+        cluster.editOverride("admin", ALLOW);
         assertThat(answer()).isEqualTo("admin protected");
-        cluster.decide("applications", "admin", edit);
-        assertThat(answer()).isEqualTo(open ? "admin open" : "admin protected");
+        cluster.editOverride("admin", OPEN);
+        assertThat(answer()).isEqualTo("admin open");
     }
 
     @Test
@@ -336,13 +345,14 @@ class GuardsTest {
             run("one");
         }
         for (int edit = 0; edit < 24; edit++) {
-            cluster.decide("applications", "admin", edit < 12 ? ALLOW : OTHER_ALLOW);
+            cluster.editOverride("admin", edit < 12 ? ALLOW : OTHER_ALLOW);
             assertThat(answer()).isEqualTo(served ? "admin protected" : "503");
         }
 
-        cluster.decide("applications", "admin", OPEN);
+        cluster.editOverride("admin", OPEN);
 
-        assertThat(answer()).isEqualTo(served ? "admin open" : "site open");
+        assertThat(answer()).isEqualTo(served ? "admin open" : "503");
+        assertThat(reopen("lb", URL)).endsWith("open");
     }
 
     @Test
@@ -354,12 +364,13 @@ class GuardsTest {
     }
 
     @Test
-    void editingTheFileChangesAndRemovesItsProtection() {
+    void editingTheFileChangesItsProtectionAndOnlyTheKeyPublicRemovesIt() {
         run("one", ADMIN);
 
         assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("admin protected");
-        assertThat(run("one", file("admin", URL, OPEN, 9))).isEqualTo("503");
-        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin open");
+        assertThat(run("one", file("admin", URL, PUBLIC, 9))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, PUBLIC, 12))).isEqualTo("admin open");
         assertThat(run("one")).isEqualTo("site open");
     }
 
@@ -414,16 +425,16 @@ class GuardsTest {
         run("one", ADMIN);
         run("two", ADMIN);
 
-        assertThat(run("one", file("admin", URL, OPEN, 11))).isEqualTo("admin protected");
-        assertThat(dieForDays("two")).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, PUBLIC, 11))).isEqualTo("admin protected");
         assertThat(run("two", file("admin", URL, OPEN, 12))).isEqualTo("admin open");
+        assertThat(run("two", file("admin", URL, PUBLIC, 13))).isEqualTo("admin open");
         assertThat(cluster.endpoints("admin")).containsExactly("one", "two");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void anOlderContainerStaysOutUntilItIsCreatedAgain(boolean wasProtected) {
-        String labels = wasProtected ? OTHER_ALLOW : OPEN;
+        String labels = wasProtected ? OTHER_ALLOW : PUBLIC;
         Application older = container("admin", URL, labels, 1);
         Application newer = container("admin", URL, ALLOW, 2);
         run("one", older, newer);
@@ -532,17 +543,21 @@ class GuardsTest {
     }
 
     @Test
-    void aBackendReopensOnlyWhatItsOwnDefinitionsProtected() {
+    void aBackendReopensWhatTheConsoleHasNotProtected() {
         run("one", ADMIN);
         run("one");
         run("two");
+        assertThat(reopen("two", "a.test")).isEqualTo("site open");
 
-        assertThat(cluster.reopen("two", "a.test").notes())
+        cluster.decide("applications", "admin", ALLOW);
+        run("one", file("admin", URL, OPEN, 20));
+        run("one");
+
+        assertThat(cluster.reopen("one", "a.test").notes())
                 .singleElement()
                 .asString()
                 .contains("on a load balancer");
         assertThat(answer()).isEqualTo("503");
-        assertThat(reopen("one", "a.test")).isEqualTo("site open");
     }
 
     @Test
@@ -556,19 +571,19 @@ class GuardsTest {
                 .singleElement()
                 .extracting(ClosedRoute::description)
                 .asString()
-                .contains("a.test", "admin was served there with an allow list", "on one", "scrimp reopen");
+                .contains("a.test", "admin was served there with an allow list", "scrimp reopen");
     }
 
     @Test
-    void aChangedRuleForOnePathOnAnotherMachineIsNamedBesideTheOldOne() {
+    void aChangedRuleForOnePathOnAnotherMachineReplacesTheOldOne() {
         String rule = "{\"filters\": [{\"when\": {\"paths\": \"/admin\"}, \"allow\": \"%s\"}]}";
+        run("web");
         run("one", file("shop", "a.test/", rule.formatted("10.1.0.0/16"), 10));
         run("one");
         run("two", file("shop", "a.test/", rule.formatted("10.2.0.0/16"), 20));
 
-        assertThat(String.join(" ", cluster.problems()))
-                .containsPattern("allow list \\(10.1.0.0/16\\) for /admin from \\S+ on one")
-                .containsPattern("allow list \\(10.2.0.0/16\\) for /admin from \\S+ on two");
+        assertThat(Definitions.checks(cluster.registry.spec(), 8080, URL)).isEqualTo("shop 10.2.0.0/16");
+        assertThat(cluster.problems()).isEmpty();
     }
 
     @Test
@@ -644,8 +659,8 @@ class GuardsTest {
         cluster.registry.mergeGuards(wiped.guards);
         wiped.registry.mergeGuards(cluster.guards);
 
-        assertThat(answer()).isEqualTo("503");
-        assertThat(Definitions.answer(wiped.registry.spec(), URL)).isEqualTo("503");
+        assertThat(Definitions.answer(cluster.registry.spec(), URL + "/users")).isEqualTo("503");
+        assertThat(Definitions.answer(wiped.registry.spec(), URL + "/users")).isEqualTo("503");
     }
 
     @Test
@@ -711,7 +726,7 @@ class GuardsTest {
         run("one", file("admin", URL, ALLOW, 12));
         assertThat(run("one", file("admin", URL, both, 11))).isEqualTo("admin protected");
 
-        assertThat(run("one", ADMIN)).isEqualTo("503");
+        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
         assertThat(run("one", file("admin", URL, OTHER_ALLOW, 10))).isEqualTo("503");
 
         assertThat(followHint()).isEqualTo("admin protected");
@@ -725,22 +740,15 @@ class GuardsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
-    void undoingAnAddedUserServesButUndoingARemovalOrANewPasswordDoesNot(int count) {
+    void anOlderFileWithOtherUsersServesOnlyOnceItIsTouched(int count) {
         run("one", file("admin", URL, users(count + 1, 'a'), 20));
-        assertThat(run("one", file("admin", URL, users(count, 'a'), 12))).isEqualTo("admin protected");
+        assertThat(run("one", file("admin", URL, users(count, 'a'), 12))).isEqualTo("503");
         assertThat(run("one", file("admin", URL, users(count, 'b'), 11))).isEqualTo("503");
 
         assertThat(run("one", file("admin", URL, OPEN, 15))).isEqualTo("503");
-        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 10))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, users(count + 2, 'a'), 10))).isEqualTo("503");
         assertThat(cluster.problems().toString()).contains("older than the one that was served", "'touch ");
-        assertThat(run("one", file("admin", URL, users(count + 1, 'a'), 21))).isEqualTo("admin protected");
-    }
-
-    @Test
-    void anOlderListThatIsTooLongToCompareStaysClosed() {
-        run("one", file("admin", URL, users(299, 'a'), 20));
-
-        assertThat(run("one", file("admin", URL, users(300, 'a'), 10))).isEqualTo("503");
+        assertThat(run("one", file("admin", URL, users(count + 2, 'a'), 21))).isEqualTo("admin protected");
     }
 
     @Test

@@ -81,9 +81,11 @@ class ReopeningTest {
     }
 
     @Test
-    void aBackendsPatternCoversOnlyItsOwnRoutes() {
+    void aBackendsPatternSkipsWhatTheConsoleHasProtected() {
         close("one", "pr1.a.test/");
-        close("two", "pr2.a.test/");
+        cluster.decide("applications", "other", ALLOW);
+        run("two", file("other", "pr2.a.test/", OPEN, 10));
+        run("two");
 
         reopen("one", "*.a.test");
 

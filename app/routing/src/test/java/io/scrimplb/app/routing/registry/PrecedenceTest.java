@@ -31,7 +31,7 @@ class PrecedenceTest {
         return Stream.of(
                 Arguments.of(
                         "running before stopped",
-                        container("zeta", URL, OPEN, 1),
+                        container("zeta", URL, ALLOW, 1),
                         stopped(container("alpha", URL, ALLOW, 2))),
                 Arguments.of("protected before open", container("zeta", URL, ALLOW, 1), file("alpha", URL, OPEN, 2)),
                 Arguments.of("file before container", file("zeta", URL, OPEN, 1), container("alpha", URL, OPEN, 2)),

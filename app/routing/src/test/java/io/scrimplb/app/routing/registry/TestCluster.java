@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -318,6 +320,16 @@ public final class TestCluster {
     /** The same for several documents, by name. */
     public void decide(String kind, Map<String, String> texts) {
         decide(kind, texts, true);
+    }
+
+    /** Edits an application's override in the console, which ends the filters that the edit removes. */
+    public void editOverride(String name, String text) {
+        SettingsLayer before = policyInForce.claims().defaults().overrideSettings(name);
+        decide("applications", name, text);
+        SettingsLayer after = policyInForce.claims().defaults().overrideSettings(name);
+        List<Guard> ended = registry.guardsAfter(name, true, Consent.REMOVED.toEnding(before, after, Long.MAX_VALUE));
+        guards.addAll(ended);
+        registry.mergeGuards(ended);
     }
 
     /** Receives an override from a load balancer that had missed all earlier revisions. */
