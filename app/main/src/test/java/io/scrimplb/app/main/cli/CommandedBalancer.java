@@ -44,26 +44,42 @@ final class CommandedBalancer implements AutoCloseable {
     private final Path directory;
     private final HttpServer origin;
     private final int port = RefusingAddress.portForLater();
+    private final int secondPort = RefusingAddress.portForLater();
+    private final String clusterKeys;
     private LoadBalancer balancer;
 
     /** Once the process no longer reads lb.yaml, commands find it by these variables. */
     private Map<String, String> locating = Map.of();
 
     CommandedBalancer(Path directory) throws Exception {
+        this(directory, "", "");
+    }
+
+    /**
+     * @param clusterKeys further lines of the configuration file, such as those that name seeds
+     * @param keys see {@link #configure(String, String)}
+     */
+    CommandedBalancer(Path directory, String clusterKeys, String keys) throws Exception {
         this.directory = directory;
+        this.clusterKeys = clusterKeys;
         origin = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         origin.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, -1);
             exchange.close();
         });
         origin.start();
-        Files.createDirectory(directory.resolve("apps.d"));
-        configure("");
+        Files.createDirectories(directory.resolve("apps.d"));
+        configure("", keys);
         start();
     }
 
     int port() {
         return port;
+    }
+
+    /** Returns another port that applications may have as their {@code listen-port}. */
+    int secondPort() {
+        return secondPort;
     }
 
     int originPort() {
@@ -72,6 +88,11 @@ final class CommandedBalancer implements AutoCloseable {
 
     /** @param applications the entries of {@code backend-config.applications} */
     void configure(String applications) throws IOException {
+        configure(applications, "");
+    }
+
+    /** @param keys further keys of {@code load-balancer-config}, separated by commas */
+    void configure(String applications, String keys) throws IOException {
         Files.writeString(directory.resolve("lb.yaml"), """
                 lb: true # Otherwise a backup would include this machine's default state directory, for a backend.
                 bind-address: 127.0.0.1
@@ -79,19 +100,32 @@ final class CommandedBalancer implements AutoCloseable {
                 admin-address: 127.0.0.1:0
                 admin-token: %s
                 cluster-secret: %s
-                load-balancer-config: {state-dir: %s, allowed-listen-ports: [%d]}
+                load-balancer-config: {state-dir: %s, allowed-listen-ports: [%d, %d]%s}
                 backend-config: {application-config-dir: %s, applications: [%s]}
-                """.formatted(
-                ADMIN_TOKEN, SECRET, directory.resolve("state"), port, directory.resolve("apps.d"), applications));
+                %s""".formatted(
+                        ADMIN_TOKEN,
+                        SECRET,
+                        directory.resolve("state"),
+                        port,
+                        secondPort,
+                        keys.isEmpty() ? "" : ", " + keys,
+                        directory.resolve("apps.d"),
+                        applications,
+                        clusterKeys));
     }
 
     void start() throws Exception {
+        launch();
+        await().until(() -> balancer.notReady().isEmpty());
+    }
+
+    /** Starts without waiting for readiness, which a load balancer that refuses requests may not reach. */
+    void launch() throws Exception {
         var request = new LoadRequest(
                 Optional.of(directory.resolve("lb.yaml")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE);
         balancer = LoadBalancer.start(
                 new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of()).load(request),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
-        await().until(() -> balancer.notReady().isEmpty());
     }
 
     /** Restarts as under Compose: variables supply the basic settings, and the file may be missing. May not become ready. */
@@ -175,16 +209,20 @@ final class CommandedBalancer implements AutoCloseable {
     }
 
     int status(String path, String login) throws IOException {
-        String response = LoginTimeouts.repeatIfExpired(() -> get(path, login), text -> text);
+        return status(port, "a.test", path, login);
+    }
+
+    static int status(int port, String host, String path, String login) throws IOException {
+        String response = LoginTimeouts.repeatIfExpired(() -> get(port, host, path, login), text -> text);
         return Integer.parseInt(response.split(" ", -1)[1]);
     }
 
-    private String get(String path, String login) throws IOException {
+    static String get(int port, String host, String path, String login) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(PATIENCE_MILLIS);
             String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-            String head =
-                    "GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nAuthorization: Basic " + encoded;
+            String head = "GET " + path + " HTTP/1.1\r\nHost: " + host
+                    + "\r\nConnection: close\r\nAuthorization: Basic " + encoded;
             socket.getOutputStream().write((head + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }
