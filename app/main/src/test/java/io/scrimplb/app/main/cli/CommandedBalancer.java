@@ -179,6 +179,15 @@ final class CommandedBalancer implements AutoCloseable {
     }
 
     private String run(boolean succeeds, String... line) {
+        Outcome outcome = run(line);
+        assertThat(outcome.code() == 0).as("%s%s", outcome.output(), outcome.errors()).isEqualTo(succeeds);
+        return succeeds ? outcome.output() : outcome.errors();
+    }
+
+    record Outcome(int code, String output, String errors) {}
+
+    /** Runs a command that may succeed or fail. */
+    Outcome run(String... line) {
         String[] flags = line[0].equals("restore") || !locating.isEmpty()
                 ? new String[0]
                 : new String[] {"-c", directory.resolve("lb.yaml").toString()};
@@ -193,8 +202,7 @@ final class CommandedBalancer implements AutoCloseable {
                         new PrintWriter(errors, true),
                         () -> false)
                 .run(Stream.concat(Stream.of(line), Stream.of(flags)).toArray(String[]::new));
-        assertThat(code == 0).as("%s%s", text, errors).isEqualTo(succeeds);
-        return (succeeds ? text : errors).toString().strip();
+        return new Outcome(code, text.toString().strip(), errors.toString().strip());
     }
 
     AdminClient.Reply send(String token, String method, String path, String json) throws IOException {

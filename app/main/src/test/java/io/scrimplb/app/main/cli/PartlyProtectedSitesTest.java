@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The key {@code protected-paths} in files and overrides, and open paths below a protected site. */
+/** The key {@code protected-paths} in files and overrides, and paths below a protected site. */
 @Tag(Part.SLOW)
 class PartlyProtectedSitesTest {
     /** The hash of "secret". */
@@ -190,27 +190,28 @@ class PartlyProtectedSitesTest {
     }
 
     @Test
-    void addTellsOfAnOpenPathBelowAProtectedSiteAndServesIt() throws Exception {
+    void addTellsWhatAPathBelowAProtectedSiteInherits() throws Exception {
         add("wiki", "a.test", "--allow", OTHERS);
 
         assertThat(add("api", "a.test/api"))
-                .contains("note: a.test:" + balancer.port() + "/api does not get the protection of wiki");
-        assertThat(stranger("/", "/api")).containsExactly(403, 200);
-        assertThat(get("status")).doesNotContain("does not get");
+                .contains("note: api inherits an allow list (" + OTHERS + ") from wiki", "scrimp add api --public");
+        assertThat(stranger("/", "/api")).containsOnly(403);
+        assertThat(get("status")).doesNotContain("inherits");
 
-        assertThat(add("deeper", "a.test/api/v1")).doesNotContain("does not get");
-        assertThat(add("own", "a.test/own", "--allow", "10.0.0.1")).doesNotContain("does not get");
-        assertThat(add("elsewhere", "b.test/api")).doesNotContain("does not get");
+        assertThat(add("deeper", "a.test/api/v1")).contains("deeper inherits an allow list");
+        assertThat(add("own", "a.test/own", "--allow", "10.0.0.1")).doesNotContain("inherits");
+        assertThat(add("elsewhere", "b.test/api")).doesNotContain("inherits");
     }
 
     @Test
-    void addTellsOfAnOpenPathOnlyIfTheSiteHadProtectionOfItsOwnThere() throws Exception {
+    void aPathInheritsOnlyIfTheSiteHasProtectionOfItsOwnThere() throws Exception {
         put("config/defaults/applications", "'allow': '127.0.0.0/8'");
         add("wiki", "a.test", "--allow", OTHERS, "--protected-paths", "/admin,/shop/admin");
 
-        assertThat(add("api", "a.test/api")).doesNotContain("does not get");
-        assertThat(add("below", "a.test/admin/api")).contains("does not get the protection of wiki");
-        assertThat(add("above", "a.test/shop")).contains("does not get the protection of wiki");
+        assertThat(add("api", "a.test/api")).doesNotContain("inherits");
+        assertThat(add("below", "a.test/admin/api")).contains("below inherits an allow list", "from wiki");
+        assertThat(add("above", "a.test/shop")).contains("above inherits an allow list", "from wiki");
+        assertThat(stranger("/api", "/admin/api", "/shop", "/shop/admin")).containsExactly(200, 403, 200, 403);
     }
 
     @Test
