@@ -99,7 +99,7 @@ final class OperatedSites implements AutoCloseable {
         return Json.parse(call("GET", "status", "")).path("problems").valueStream();
     }
 
-    /** Returns the text of a problem, once the status lists it. */
+    /** Returns the text of a problem, once the status lists it or gives it as a cause. */
     String awaitProblem(String code) throws IOException {
         await().untilAsserted(() -> assertThat(problems()).anyMatch(problem -> hasCode(problem, code)));
         return problems().filter(problem -> hasCode(problem, code)).toList().toString();
@@ -110,7 +110,7 @@ final class OperatedSites implements AutoCloseable {
     }
 
     private static boolean hasCode(JsonNode problem, String code) {
-        return problem.path("code").asText().equals(code);
+        return problem.findValuesAsText("code").contains(code);
     }
 
     /** Runs the first {@code scrimp reopen} that a text gives, as it is printed. */
