@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.testing.Part;
 import java.net.URI;
@@ -24,6 +25,7 @@ class ProtectionLossIT {
 
     private final Rig rig = new Rig();
     private Members members;
+    private TestEndpoint server;
 
     @TempDir
     Path directory;
@@ -36,14 +38,14 @@ class ProtectionLossIT {
     private void define(String name, String keys) throws Exception {
         Site.replace(
                 members.applications("lb1").resolve(name + ".yaml"),
-                "{paths: /%s, redirect: 'https://example.com', %s}".formatted(name, keys));
+                "{paths: /%s, port: %d, %s}".formatted(name, server.port(), keys));
     }
 
     private void awaitStranger(String name, boolean refused) {
         URI url = URI.create("http://127.0.0.1:" + members.httpPorts().get("lb1") + "/" + name);
         await().ignoreExceptions()
                 .until(() ->
-                        Operator.send(HttpRequest.newBuilder(url).build()).statusCode() / 100 == (refused ? 4 : 3));
+                        Operator.send(HttpRequest.newBuilder(url).build()).statusCode() / 100 == (refused ? 4 : 2));
     }
 
     private List<String> shown() throws Exception {
@@ -58,6 +60,7 @@ class ProtectionLossIT {
 
     @Test
     void aReplacementAndARestoreNeitherHideNorInventALoss() throws Exception {
+        server = rig.closing(TestEndpoint.named("site"));
         members = rig.closing(new Members(
                 rig, directory, Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost lb1\n")));
         for (String name : List.of("kept", "early", "late")) {
@@ -71,7 +74,7 @@ class ProtectionLossIT {
 
         members.stop("lb1", true);
         members.backUp("lb1");
-        define("early", "");
+        define("early", "public: true");
         members.start("lb1");
         await().untilAsserted(() -> assertThat(shown()).containsExactly("early"));
         members.replace("lb1");
@@ -83,7 +86,7 @@ class ProtectionLossIT {
         awaitStranger("early", true);
         assertThat(shown()).containsExactly("early");
 
-        define("late", "");
+        define("late", "public: true");
         awaitStranger("late", false);
         await().untilAsserted(() -> assertThat(shown()).containsExactly("early", "late"));
     }

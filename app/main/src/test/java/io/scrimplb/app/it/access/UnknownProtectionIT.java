@@ -124,7 +124,7 @@ class UnknownProtectionIT {
         assertThat(get("lb2", "/").status()).as("with other shared filters").isEqualTo(503);
         members.call("lb1", "PUT", "config/defaults/applications", "{" + ALLOW + "}");
         awaitStatus("lb2", "/", 403);
-        members.call("lb1", "DELETE", "config/defaults/applications", "");
+        members.call("lb1", "DELETE", "config/defaults/applications?unprotect=true", "");
         awaitStatus("lb2", "/", 503);
 
         ObjectNode second =
@@ -135,7 +135,7 @@ class UnknownProtectionIT {
         awaitProblem("lb1", "default-filters-differ");
         awaitProblem("lb2", "default-filters-differ");
         second.remove("allow");
-        members.reload("lb2");
+        reloadWithoutFilters("lb2");
         awaitStatus("lb2", "/", 200);
 
         first.put("allow", "192.0.2.3");
@@ -149,10 +149,16 @@ class UnknownProtectionIT {
         members.reload("lb1");
         awaitStatus("lb2", "/", 503);
         first.remove("allow");
-        members.reload("lb1");
+        reloadWithoutFilters("lb1");
         awaitStatus("lb1", "/", 200);
         awaitStatus("lb2", "/", 200);
         Waiting.promptly("the warning ends", () -> !problems("lb1").contains("default-filters"));
+    }
+
+    private void reloadWithoutFilters(String balancer) throws Exception {
+        assertThatThrownBy(() -> members.reload(balancer)).hasMessageContaining("scrimp reopen defaults");
+        members.call(balancer, "POST", "reopenings", "{\"route\": \"defaults\"}");
+        members.reload(balancer);
     }
 
     @Test
@@ -275,7 +281,7 @@ class UnknownProtectionIT {
     @ValueSource(strings = {"/", "/cart"})
     void aClosedRouteLeavesTheOtherServersOfItsDomainAlone(String path) throws Exception {
         int port = rig.closing(TestEndpoint.named("shop")).port();
-        define("lb1", "shop", "\"port\": " + port + ", \"paths\": \"/shop\", \"strip-prefix\": true");
+        define("lb1", "shop", "\"port\": " + port + ", \"paths\": \"/shop\", \"strip-prefix\": true, \"public\": true");
         define("lb1", "admin", server() + ", \"paths\": \"" + path + "\", " + ALLOW);
         members.start("lb1");
         awaitStatus("lb1", path, 403);

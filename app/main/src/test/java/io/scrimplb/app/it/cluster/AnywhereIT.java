@@ -120,11 +120,6 @@ class AnywhereIT {
                         application -> application.toString().contains("[100:")));
     }
 
-    /** All hosts of this test have the name of the machine that runs it. */
-    private static boolean isAboutSharedName(JsonNode problem) {
-        return problem.path("code").asText().equals("machine-name-shared");
-    }
-
     private void awaitCalm(int members, List<String> loadBalancers, List<String> backends) {
         Waiting.until("all are there, and nobody lists a problem", () -> {
             List<JsonNode> all = new ArrayList<>();
@@ -133,7 +128,7 @@ class AnywhereIT {
                 all.add(status(host, loadBalancers.contains(host) ? 9494 : 9495));
             }
             return all.stream()
-                    .allMatch(status -> status.path("problems").valueStream().allMatch(AnywhereIT::isAboutSharedName)
+                    .allMatch(status -> status.path("problems").isEmpty()
                             && status.path("members").size() == members);
         });
     }

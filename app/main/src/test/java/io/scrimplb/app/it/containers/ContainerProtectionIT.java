@@ -43,6 +43,7 @@ class ContainerProtectionIT {
     private static final String HASH = "$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.";
     private static final String PASSWORD = "scrimp.password=anna:" + HASH;
     private static final String DOMAIN = "scrimp.domains=a.test";
+    private static final String PUBLIC = "scrimp.public=true";
     private static final String RULE = "traefik.http.routers.web.rule=Host(`a.test`)";
     private static final String LOGIN = "traefik.http.middlewares.login.basicauth.users=anna:" + HASH;
     private static final String FIRST = "127.0.0.2";
@@ -189,7 +190,7 @@ class ContainerProtectionIT {
 
         up("shop", FIRST, RULE, LOGIN, DOMAIN, PASSWORD);
         awaitStatus("/", 401);
-        up("shop", FIRST, DOMAIN);
+        up("shop", FIRST, DOMAIN, PUBLIC);
         Waiting.routed(listenPort, "a.test", "shop");
     }
 
@@ -301,7 +302,7 @@ class ContainerProtectionIT {
 
         Site.replace(file, keys + "filters: [{allow: 192.0.2.1}]");
         awaitStatus("/", 403);
-        Site.replace(file, keys);
+        Site.replace(file, keys + "public: true");
         awaitStatus("/", 200);
 
         Scrimp deploy = rig.scrimp(

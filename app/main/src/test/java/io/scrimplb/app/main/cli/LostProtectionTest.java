@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A source that is missing, damaged or restored withdraws no protection, and a source that is present does. */
+/** A source that is missing, damaged or restored ends no protection, and a source that is present can change it. */
 @Tag(Part.SLOW)
 class LostProtectionTest {
     private static final String ALLOW = "{\"allow\": \"192.0.2.1\"}";
@@ -111,10 +111,10 @@ class LostProtectionTest {
     }
 
     @Test
-    void aConfigurationFileCanReturnBeRenamedAndBeEdited() throws Exception {
+    void aConfigurationFileCanReturnAndBeRenamedButEndsNothingByOmission() throws Exception {
         protectInFile();
         Path away = Files.move(file, directory.resolve("away"));
-        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("stop and start");
+        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("scrimp reopen defaults");
         assertThat(status()).isEqualTo(403);
         assertThat(restart()).isEqualTo(503);
 
@@ -124,7 +124,8 @@ class LostProtectionTest {
 
         balancer.stop();
         Files.writeString(otherFile, "{}");
-        assertThat(restart()).isEqualTo(200);
+        assertThat(restart()).isEqualTo(503);
+        assertThatTheHintOpens();
         Files.delete(otherFile);
         assertThat(restart()).isEqualTo(200);
     }
@@ -139,12 +140,13 @@ class LostProtectionTest {
         return directory.resolve("apps.d/site.yaml");
     }
 
-    /** Returns the text of the configuration file or of the application's file, with or without an allow list. */
+    /** Returns the text of the configuration file or of the application's file, whose allow list may admit this machine. */
     private String textOf(Path target, boolean restricted) {
+        String admitted = restricted ? "192.0.2.1" : "127.0.0.1";
         if (target.equals(file)) {
-            return restricted ? ALLOW : "{}";
+            return "{\"allow\": \"" + admitted + "\"}";
         }
-        return "port: " + balancer.originPort() + "\ndomains: a.test\n" + (restricted ? "allow: 192.0.2.1\n" : "");
+        return "port: " + balancer.originPort() + "\ndomains: a.test\nallow: " + admitted + "\n";
     }
 
     @ParameterizedTest
@@ -212,11 +214,15 @@ class LostProtectionTest {
         Files.delete(file);
         Files.writeString(otherFile, "{}");
 
-        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("stop and start");
+        assertThatThrownBy(() -> balancer.command("reload")).hasMessageContaining("scrimp reopen defaults");
         assertThat(status()).isEqualTo(403);
         assertThat(get("status")).contains("configuration-refused");
 
         Files.move(otherFile, file);
+        assertThat(balancer.refusal("reload")).contains("scrimp reopen defaults");
+        assertThat(status()).isEqualTo(403);
+
+        balancer.command("reopen", "defaults", "--yes");
         balancer.command("reload");
         assertThat(status()).isEqualTo(200);
         assertThat(get("status")).doesNotContain("configuration-refused");
@@ -294,14 +300,15 @@ class LostProtectionTest {
     }
 
     @Test
-    void aPasswordThatTheFileTakesFromAVariableIsRemovedInTheFile() throws Exception {
+    void aPasswordThatTheFileTakesFromAVariableDoesNotEndByOmission() throws Exception {
         Files.writeString(file, "{\"password\": \"${USERS}\"}");
         assertThat(restart(Map.of("USERS", "anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.")))
                 .isEqualTo(401);
 
         Files.writeString(file, "{}");
 
-        assertThat(restart()).isEqualTo(200);
+        assertThat(restart()).isEqualTo(503);
+        assertThatTheHintOpens();
     }
 
     @ParameterizedTest
@@ -320,16 +327,21 @@ class LostProtectionTest {
     }
 
     @Test
-    void sharedFiltersAreRemovedByAnEditOrADeletion() throws Exception {
+    void sharedFiltersAreRemovedByAnEditOrADeletionThatSaysSo() throws Exception {
         save(SHARED, ALLOW);
-        save(SHARED, "{}");
+        save(SHARED + "?unprotect=true", "{}");
         assertThat(status()).isEqualTo(200);
 
         save(SHARED, ALLOW);
         assertThat(restart()).isEqualTo(403);
-        balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "config/" + SHARED, "");
+        balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "config/" + SHARED + "?unprotect=true", "");
         assertThat(status()).isEqualTo(200);
         assertThat(restart()).isEqualTo(200);
+
+        save(SHARED, ALLOW);
+        balancer.send(CommandedBalancer.ADMIN_TOKEN, "DELETE", "config/" + SHARED, "");
+        assertThat(restart()).isEqualTo(503);
+        assertThatTheHintOpens();
     }
 
     @ParameterizedTest
@@ -353,7 +365,7 @@ class LostProtectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aDefinitionLosesTheFiltersOfTheEntryThatItReplacesOnlyIfTheFileIsPresent(boolean document) throws Exception {
+    void aDefinitionLosesTheFiltersOfTheEntryThatItReplacesOnlyIfItIsReopened(boolean document) throws Exception {
         balancer.command("remove", "site");
         String keys =
                 "\"name\": \"b\", \"domains\": \"a.test\", \"address\": \"127.0.0.1:" + balancer.originPort() + '"';
@@ -368,6 +380,9 @@ class LostProtectionTest {
         assertThat(restart(variables)).isEqualTo(503);
 
         Files.setLastModifiedTime(Files.writeString(file, "{}"), FileTime.fromMillis(1_000));
+        assertThat(restart(variables)).isEqualTo(503);
+
+        balancer.command("reopen", "a.test", "--yes");
         assertThat(restart(variables)).isEqualTo(200);
     }
 
@@ -424,7 +439,7 @@ class LostProtectionTest {
         Path both = directory.resolve("apps.d/both.yaml");
         String open = "- name: other\n  port: %1$d\n  domains: b.test\n- name: site\n  port: %1$d\n  domains: a.test\n"
                 .formatted(balancer.originPort());
-        Files.writeString(both, open);
+        Files.writeString(both, open + "  allow: 127.0.0.1\n");
         String archive = directory.resolve("backup.zip").toString();
         balancer.command("backup", archive);
         Files.writeString(both, open + "  allow: 192.0.2.1\n");

@@ -144,7 +144,7 @@ class PartlyProtectedSitesTest {
         assertThat(balancer.refusal("add", "site", "--protected-paths", "/admin"))
                 .contains("set protected-paths there");
         assertThat(put(OVERRIDE, BOB + ADMIN + ", 'replace': ['password']").body())
-                .contains("set protected-paths there");
+                .contains("'public: true'", "protected-paths there");
 
         assertThat(balancer.command("add", "site", "--allow", OTHERS, "--protected-paths", "/admin"))
                 .contains("allow in the labels or the file of site applies as well");
@@ -166,7 +166,7 @@ class PartlyProtectedSitesTest {
         balancer.command("add", "site", "--protected-paths", "/b");
         assertThat(stranger("/", "/admin", "/b")).containsExactly(200, 403, 403);
         assertThat(balancer.refusal("add", "site", "--unset", "protected-paths", "--protected-paths", "/b"))
-                .contains("set protected-paths there");
+                .contains("'public: true'", "protected-paths there");
 
         balancer.command("add", "site", "--unset", "allow");
         assertThat(stranger("/", "/admin", "/b")).containsExactly(200, 403, 200);

@@ -178,7 +178,7 @@ class ProtectionLossTest {
         char doctor = lb.scrimp("doctor").charAt(0);
 
         lb.call("PUT", "config/applications/wiki", "{\"queue-timeout\": \"1s\"}");
-        lb.define("wiki", "");
+        lb.define("wiki", ", public: true");
         lb.awaitLoss("wiki");
 
         // The status of the cluster is cached for a moment.
@@ -208,12 +208,12 @@ class ProtectionLossTest {
 
         assertThat(lb.scrimp("add", "file", "--unset", "allow")).startsWith("0 ");
         assertThat(lb.scrimp("add", "command", "--unset", "allow")).startsWith("0 ");
-        lb.call("PUT", "config/static-backends/console", document("console", ""));
-        lb.call("DELETE", "config/applications/override", "");
+        lb.call("PUT", "config/static-backends/console?unprotect=true", document("console", ""));
+        lb.call("DELETE", "config/applications/override?unprotect=true", "");
         List.of("file", "override", "console", "command").forEach(lb::awaitLoss);
         lb.call("PUT", "config/defaults/applications", "{\"filters\": [" + LIST + "]}");
         lb.awaitAnswer("all", 403);
-        lb.call("DELETE", "config/defaults/applications", "");
+        lb.call("DELETE", "config/defaults/applications?unprotect=true", "");
         lb.awaitLoss("all");
 
         assertThat(lb.shown()).isEmpty();
@@ -260,7 +260,7 @@ class ProtectionLossTest {
         first.awaitAnswer("wiki", 403);
         second.awaitAnswer("wiki", 403);
 
-        first.call("PUT", "config/static-backends/wiki", document("wiki", ""));
+        first.call("PUT", "config/static-backends/wiki?unprotect=true", document("wiki", ""));
 
         await().untilAsserted(() -> assertThat(second.shown()).containsExactly("wiki lost protection"));
         assertThat(first.shown()).isEmpty();

@@ -31,6 +31,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -226,6 +227,7 @@ class RemoveClosedPathsTest {
                 IntStream.range(0, 10_000)
                         .mapToObj(number -> guard.replace("a.test", "pr" + number + ".a.test"))
                         .toList());
+        Files.copy(guards, guards.resolveSibling("guards.jsonl.copy"), StandardCopyOption.REPLACE_EXISTING);
         first.startAgain();
         Balancer second = new Balancer("second", "one", "");
         await().until(() -> second.scrimp("status").contains("pr0.a.test"));

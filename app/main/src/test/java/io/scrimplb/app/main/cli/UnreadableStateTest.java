@@ -1,7 +1,6 @@
 package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -96,35 +95,54 @@ class UnreadableStateTest {
 
         awaitStatus("/", 200);
         assertThat(balancer.status("/admin", "")).isEqualTo(503);
-        awaitProblemAbout("cluster/guards.jsonl");
+        awaitProblemAbout("cluster/guards.jsonl.unreadable");
         balancer.command("reopen", "a.test", "--yes");
         awaitStatus("/admin", 200);
     }
 
     @Test
-    void aGuardWhoseRouteIsUnknownStopsTheStartUntilABackupIsRestored() throws Exception {
+    void guardsThatAreDamagedInBothCopiesCloseThePublicSitesUntilABackupIsRestored() throws Exception {
         serveSiteWithProtectedAdmin();
         String archive = directory.resolve("backup.zip").toString();
         await().until(() -> Files.exists(state("cluster/guards.jsonl")));
         balancer.command("backup", archive);
 
-        assertThatThrownBy(() -> restartWithEdit("cluster/guards.jsonl", "(?m).{20}$", ""))
-                .hasMessageContainingAll("guards.jsonl is damaged in line 1", "restore");
+        balancer.stop();
+        edit("cluster/guards.jsonl", "(?m).{20}$", "");
+        edit("cluster/guards.jsonl.copy", "(?m).{20}$", "");
+        balancer.launch();
 
+        awaitStatus("/admin", 403);
+        assertThat(balancer.status("/", "")).isEqualTo(503);
+
+        balancer.stop();
         balancer.command("restore", archive);
         balancer.start();
         awaitStatus("/admin", 403);
+        awaitStatus("/", 200);
     }
 
-    @Test
-    void anUnreadableRecordOfTheFiltersForAllApplicationsStopsTheStartUntilItIsDeleted() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUnreadableRecordOfTheFiltersForAllApplicationsOpensNothing(boolean inBothCopies) throws Exception {
+        balancer.command("add", "site=" + balancer.originPort() + ",a.test");
+        balancer.configure("", "allow: 192.0.2.0/24");
+        balancer.command("reload");
+        awaitStatus("/", 403);
         balancer.stop();
-        Path file = Files.writeString(state("cluster/file-defaults.jsonl"), "{\"unheard-of\": []}\n");
+        balancer.configure("");
+        Files.writeString(state("cluster/file-defaults.jsonl"), "{\"unheard-of\": []}\n");
+        if (inBothCopies) {
+            Files.writeString(state("cluster/file-defaults.jsonl.copy"), "{\"unheard-of\": []}\n");
+        }
+        String subject = inBothCopies ? "damaged" : "defaults";
 
-        assertThatThrownBy(balancer::start).hasMessageContaining(file + " is damaged in line 1");
+        balancer.launch();
 
-        Files.writeString(file, "\n");
-        balancer.start();
+        await().untilAsserted(() -> assertThat(balancer.run("status").output()).contains("scrimp reopen " + subject));
+        assertThat(balancer.status("/", "")).isEqualTo(503);
+        balancer.command("reopen", subject, "--yes");
+        awaitStatus("/", 200);
     }
 
     @Test
