@@ -82,6 +82,7 @@ declare namespace Api {
     port?: number | string;
     'protected-paths'?: string | string[];
     protocol?: string;
+    public?: boolean | string;
     redirect?: string;
     replace?: string[];
     'replaced-hashes'?: Record<string, string>;

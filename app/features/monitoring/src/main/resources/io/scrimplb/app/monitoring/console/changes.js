@@ -49,6 +49,14 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
  * @property {() => void} [onDone] is called after the change
  */
 
+/**
+ * Lets a step end the protection that it removes. The load balancer would otherwise take that for an omission, and
+ * close the routes. Not for a step that removes or moves an application.
+ *
+ * @type {(step: Step) => Step}
+ */
+export const deliberate = step => ({ ...step, query: { ...step.query, unprotect: true } });
+
 /** @type {(step: Step, more: Query) => ReturnType<typeof request>} */
 const perform = ({ method = 'PATCH', document = '', path = documentPath(document), body, query, revision }, more) =>
   request(method, withQuery(path, { ...query, ...more }), body, revision);
@@ -136,7 +144,7 @@ function describeLoss({ application, protection }) {
  */
 export async function undo(steps, what) {
   try {
-    const previews = await Promise.all(steps.map(validate));
+    const previews = await Promise.all(steps.map(deliberate).map(validate));
     const losses = previews.flatMap(preview => preview['lost-protection'] ?? []);
     const opens = losses.some(removesProtection);
     ask({
@@ -146,7 +154,7 @@ export async function undo(steps, what) {
         losses.length > 0 && [...losses.map(describeLoss), ...(opens ? ['Strangers may then get in.'] : [])].join(' '),
       action: opens ? 'Undo and remove the protection' : 'Undo',
       danger: losses.length > 0,
-      act: () => save(steps, 'The change was undone'),
+      act: () => save(steps.map(deliberate), 'The change was undone'),
     });
   } catch (error) {
     const isOutdated = error instanceof ApiError && error.status === 412;

@@ -67,7 +67,10 @@ export function BlockingRoutes({ routes }) {
   return html`
     <${Card} id="closed-routes" title="Closed routes">
       <p class="dim">These answer 503, so that nothing becomes public by accident.
-        Define the application again with its protection, or reopen the route.</p>
+        Give the application its protection again.</p>
+      <p>To serve it without that protection, reopen the route here or with <code>scrimp reopen URL</code>. Unless the
+        protection was set in the console, you can instead write <code>public: true</code> in the application's file, or
+        give its container the label <code>scrimp.public=true</code>.</p>
       <p>If you have removed an application to move it, <a href="#/events">undo that under Events</a>. Then edit it and
         choose the new machine, which keeps its protection.</p>
       <${RouteTable} routes=${routes} />

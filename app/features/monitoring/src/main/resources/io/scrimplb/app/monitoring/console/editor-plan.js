@@ -1,5 +1,6 @@
 // Reads what the editor begins with, and turns its fields into the steps that save them.
 import { applicationPath, filePath, find, read, readDocument, readFile, send } from './api.js';
+import { deliberate } from './changes.js';
 import { list, words } from './format.js';
 import {
   ABSENT_MACHINE,
@@ -13,6 +14,7 @@ import {
   isFile,
   isRemote,
   machineKey,
+  publicOverride,
   routeOf,
   settingFields,
   settingsOf,
@@ -36,6 +38,7 @@ import {
  * @property {Api.LocalFile | null} [file] its file on this machine
  * @property {boolean} [inFile] whether its settings go to the file, and not to the document
  * @property {Api.Access | null} [access]
+ * @property {Api.Access['inherited']} [inherited] the filters that it has from other applications
  * @property {Api.Definition | null} [definition] the definition that is in force
  */
 
@@ -63,12 +66,14 @@ export async function load(name, session) {
     return { machines, takenNames: await readTakenNames(), values: { ...BLANK, place } };
   }
   const whole = await readDocument(`static-backends/${name}`);
-  if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, file, access, definition] = await Promise.all([
+  const access = await find(`effective-config/${encodeURIComponent(name)}/access`);
+  const inherited = access?.inherited;
+  if (whole.content)
+    return { machines, document: whole, inherited, values: { ...BLANK, name, ...documentFields(whole.content) } };
+  const [application, document, file, definition] = await Promise.all([
     read(applicationPath(name)),
     readDocument(`applications/${name}`),
     session.owner ? readFile(name) : null,
-    find(`effective-config/${encodeURIComponent(name)}/access`),
     find(`effective-config/${encodeURIComponent(name)}/definition`),
   ]);
   const host = machines.find(one => one.member && one.member === definition?.member);
@@ -82,7 +87,7 @@ export async function load(name, session) {
   const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
   const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
   const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
-  const keys = inFile ? file?.keys : { ...document.content, ...access?.['in-force'] };
+  const keys = inFile ? file?.keys : { ...document.content, ...access?.['in-force'], public: access?.public };
   const location = document.content?.redirect ?? route.location ?? '';
   return {
     machines,
@@ -91,6 +96,7 @@ export async function load(name, session) {
     file,
     inFile,
     access: inFile ? null : access,
+    inherited,
     definition,
     values: { ...BLANK, name, ...settingFields(keys), ...route, location },
   };
@@ -260,19 +266,20 @@ export async function plan(values, start, wantsHttps, hashes) {
     ...(isDocument(values) && routeOf(values)),
     ...settings,
     ...(start.access && accessOverride(settings, before, start.access)),
+    ...(start.access && { public: publicOverride(values.public, before, start.access) }),
   };
   const local = !isRemote(values) && (await localAddressStep(values, start, body));
-  if (local) return [wantsHttps && acmeStep(values.email), local].filter(Boolean);
-  return [
-    !inFile &&
-      JSON.stringify(body) !== JSON.stringify(before) && {
-        document: `${kind}/${name}`,
-        method: 'PUT',
-        body,
-        query: { strict: true },
-        revision,
-      },
-    wantsHttps && acmeStep(values.email),
-    isFile(values) && fileStep(values, start, hashOf),
-  ].filter(Boolean);
+  const https = wantsHttps && acmeStep(values.email);
+  const documentStep = !inFile &&
+    JSON.stringify(body) !== JSON.stringify(before) && {
+      document: `${kind}/${name}`,
+      method: 'PUT',
+      body,
+      query: { strict: true },
+      revision,
+    };
+  /** @type {Maybe<Step>[]} */
+  const steps = local ? [https, local] : [documentStep, https, isFile(values) && fileStep(values, start, hashOf)];
+  // The form of a new application has not shown the protection that its name may still have.
+  return steps.filter(Boolean).map(step => (start.document ? deliberate(step) : step));
 }

@@ -14,19 +14,7 @@ import {
   speaksHttp,
 } from './settings.js';
 import { titleOf } from './titles.js';
-import {
-  Check,
-  Field,
-  html,
-  notify,
-  notifyFailure,
-  Select,
-  Shared,
-  Switch,
-  useContext,
-  useEffect,
-  useState,
-} from './ui.js';
+import { Check, Field, html, notifyFailure, Select, Shared, Switch, useContext, useEffect, useState } from './ui.js';
 
 /** @import { SectionProps } from './editor.js' */
 /** @import { Start } from './editor-plan.js' */
@@ -90,17 +78,18 @@ function Login({ values, field }) {
 }
 
 /**
- * Returns the kinds of protection that are in force, and that the form does not set.
+ * Returns the kinds of protection that are in force, and that the form neither sets nor shows as inherited.
  *
  * @param {Start} start
  */
-function inheritedProtection({ values, application, access, document }) {
+function otherProtection({ values, application, access, document, inherited = [] }) {
   // A client has to be on both lists, and the form shows only one.
   const hasTwoLists = document?.content?.allow && access?.defined.allow && !access.replaced.includes('allow');
   const own = [
     values.login === 'password' && 'password',
     values.login === 'service' && 'login',
     values.allow && !hasTwoLists && 'allow',
+    ...inherited.flatMap(({ kind }) => (kind === 'network' ? 'allow' : ['password', 'login', 'client-certificate'])),
   ];
   return (application?.protection ?? []).filter(kind => !own.includes(kind));
 }
@@ -121,10 +110,9 @@ async function protectedApplications() {
  *
  * @param {Pick<SectionProps, 'values' | 'set'>} form
  * @param {Api.Application} source
- * @param {boolean} [withPaths] false to protect all paths, whichever ones the source protects
  * @returns {Promise<string | null>} what was not copied
  */
-async function copyAccess({ values, set }, { name, protection }, withPaths = true) {
+async function copyAccess({ values, set }, { name, protection }) {
   const { 'in-force': keys, complete } = await readAccess(name);
   const { login, users, service, emails, groups, allow, protectedPaths } = settingFields(keys);
   const hasLogin = login !== 'none';
@@ -137,7 +125,7 @@ async function copyAccess({ values, set }, { name, protection }, withPaths = tru
   }
   // The paths apply to all fields, so those of the source must not limit a field that stays.
   const keepsField = (!hasLogin && values.login !== 'none') || (!allow && values.allow);
-  const limits = withPaths && (!keepsField || protectedPaths === values.protectedPaths);
+  const limits = !keepsField || protectedPaths === values.protectedPaths;
   set({
     ...(hasLogin && { login, users, service, emails, groups }),
     ...(allow && { allow }),
@@ -179,7 +167,7 @@ function routesWithPath(values) {
 }
 
 /**
- * Whether an application has protection of its own that applies to a path, or to something below that path.
+ * Whether an application has protection that applies to a path, or to something below that path.
  *
  * @param {Api.Application} application
  * @param {string} path
@@ -187,20 +175,20 @@ function routesWithPath(values) {
 async function protectsPath({ name, protection = [], partly = [] }, path) {
   const kinds = protection.filter(kind => kind !== 'deny' && kind !== 'rate-limit');
   if (!kinds.length) return false;
-  const { 'in-force': keys, complete } = await readAccess(name);
+  const { 'in-force': keys, complete, inherited } = await readAccess(name);
   const hasKey = ACCESS_KEYS.some(key => keys[key]);
   return (
     (hasKey && protectedPathsOf(keys).some(prefix => isBelow(path, prefix) || isBelow(prefix, path))) ||
-    (!complete && kinds.some(kind => !partly.includes(kind)))
+    ((!complete || inherited.length > 0) && kinds.some(kind => !partly.includes(kind)))
   );
 }
 
 /**
- * Finds the first path of the form whose requests would otherwise go to a protected application.
+ * Returns the name of a protected application that lies above one of the form's paths.
  *
  * @param {Values} values
  * @param {string} [edited] the name of the application, if it exists already
- * @returns {Promise<{ url: string, site: Api.Application } | null>}
+ * @returns {Promise<string | null>}
  */
 async function protectedSiteAbove(values, edited) {
   const { routes } = await read('routes');
@@ -215,45 +203,59 @@ async function protectedSiteAbove(values, edited) {
         isBelow(path, route.path),
     );
     const site = above && (await find(applicationPath(above.application)));
-    if (site && (await protectsPath(site, path))) return { url: host + path, site };
+    if (site && (await protectsPath(site, path))) return site.name;
   }
   return null;
 }
 
 /**
- * Proposes the protection of a site for an open path below it.
+ * Returns the names of the applications whose protection this one inherits, or will inherit at the paths of the form.
  *
- * @param {SectionProps} props
+ * @param {Values} values
+ * @param {Start} start
  */
-export function OpenPathNote({ values, set, start }) {
-  const [above, setAbove] = useState(/** @type {Awaited<ReturnType<typeof protectedSiteAbove>>} */ (null));
+function useSitesAbove(values, start) {
+  const [above, setAbove] = useState(/** @type {string | null} */ (null));
   const isMoved = values.domains !== start.values.domains || values.path !== start.values.path;
-  const isOpen = speaksHttp(values) && values.place !== 'redirect' && !protectsHttp(values);
-  const applies = isMoved && isOpen && routesWithPath(values).length > 0;
+  const applies = isMoved && speaksHttp(values) && values.place !== 'redirect' && routesWithPath(values).length > 0;
   useEffect(() => {
     if (!applies) return undefined;
     let isCurrent = true;
     const lookUp = () =>
-      protectedSiteAbove(values, start.application?.name).then(found => isCurrent && setAbove(found), notifyFailure);
+      protectedSiteAbove(values, values.name).then(found => isCurrent && setAbove(found), notifyFailure);
     const timer = setTimeout(lookUp, TYPING);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
     };
   }, [applies, values.domains, values.path]);
-  if (!applies || !above) return null;
-  const copy = () => copyAccess({ values, set }, above.site, false).then(rest => rest && notify(rest), notifyFailure);
-  return html`
-    <p class="caution" role="status">${above.url} does not get the protection of ${titleOf(above.site)}.${' '}
-      <button type="button" class="link" onClick=${copy}>Use the same protection</button></p>`;
+  if (isMoved) return applies && above ? [above] : [];
+  return [...new Set(start.inherited?.map(({ from }) => from))];
 }
 
-/** @param {SectionProps} props */
-export function Access({ values, field, set, start }) {
-  const inherited = inheritedProtection(start);
+/**
+ * Offers the key public where it makes a difference. A problem or a refusal names it if it would open a closed route.
+ *
+ * @param {SectionProps & { refusal?: string }} props
+ */
+function PublicChoice({ values, field, start, refusal }) {
+  const { problems } = useContext(Shared).site;
+  const sites = useSitesAbove(values, start).map(name => titleOf(name));
+  const hints = problems.filter(({ subject }) => subject.name === values.name).map(({ hint }) => hint);
+  const isClosed = [refusal, ...hints].some(text => text?.includes('public: true'));
+  if (!sites.length && !isClosed && !start.values.public && !values.public) return null;
+  return html`
+    ${sites.length > 0 && !values.public && html`<p class="dim">It inherits the protection of ${list(sites)}.</p>`}
+    <${Check} ...${field('public')}>Public: drop inherited and former protection. The fields above still apply<//>`;
+}
+
+/** @param {SectionProps & { refusal?: string }} props */
+export function Access(props) {
+  const { values, field, set, start } = props;
+  const others = otherProtection(start);
   // The keys that the application's own definition sets, if the form does not write to that definition.
   const defined = ACCESS_KEYS.filter(key => start.access?.defined[key]);
-  const inheritedNote = html`<p class="dim">It also remains protected by other settings: ${list(inherited)}.</p>`;
+  const othersNote = html`<p class="dim">It also remains protected by other settings: ${list(others)}.</p>`;
   const definedNote = html`
     <p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later
       changes to it there have no effect.</p>`;
@@ -273,7 +275,7 @@ export function Access({ values, field, set, start }) {
   return html`
     <fieldset><legend>Protection</legend>
       ${useContext(Shared).site.totals.applications > (start.document ? 1 : 0) && copy}
-      ${inherited.length > 0 && inheritedNote}
+      ${others.length > 0 && othersNote}
       ${defined.length > 0 && definedNote}
       <div class="row">
         ${speaksHttp(values) && logins}
@@ -281,6 +283,7 @@ export function Access({ values, field, set, start }) {
           ...${field('allow')} />
       </div>
       ${protectsHttp(values) && paths}
+      <${PublicChoice} ...${props} />
     </fieldset>`;
 }
 

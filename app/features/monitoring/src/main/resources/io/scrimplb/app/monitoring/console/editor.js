@@ -7,7 +7,7 @@ import { beforeMove, existingApplication, isMove, prepareMove } from './editor-m
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { atFields, checkTarget } from './editor-refusal.js';
 import { FixedRoute, Https, machineOptions, PathAndPort, RouteFields } from './editor-route.js';
-import { Access, Health, OpenPathNote, ResponseHeaders, TYPING } from './editor-settings.js';
+import { Access, Health, ResponseHeaders, TYPING } from './editor-settings.js';
 import { yaml } from './format.js';
 import { useInvitationHost } from './machines.js';
 import {
@@ -228,7 +228,7 @@ function Form({ start, query, onPrepared }) {
       ${route}
       ${existing && html`<${MoveProposal} name=${existing} values=${values} />`}
       ${invites && needed && hostField}
-      <${Access} ...${section} />
+      <${Access} ...${section} refusal=${failure?.message} />
       ${offersHttps && html`<${Https} ...${section} />`}
       <details id="more" class="fold" open=${hasMore}>
         <summary>More settings</summary>
@@ -239,7 +239,6 @@ function Form({ start, query, onPrepared }) {
           <${EquivalentYaml} values=${moves ? beforeMove(values, start) : values} start=${start} hashes=${hashes} />
         </div>
       </details>
-      <${OpenPathNote} ...${section} />
       <${Refusal} error=${failure} />
       ${failure && html`<${Reopening} refusal=${failure.message} />`}
       <div class="buttons">

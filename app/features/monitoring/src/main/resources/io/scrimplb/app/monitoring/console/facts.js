@@ -44,6 +44,9 @@ const BRIEF_CAUSES = {
   'port-not-published': 'Its public port is not published',
   'endpoint-handshake-failed': 'HTTPS to the target fails',
   'last-endpoint-drained': 'No instance is in service',
+  'route-protected': 'Closed, because its protection is missing',
+  'paths-closed': 'Some paths are closed, because their protection is missing',
+  'inherited-protection-unknown': 'Closed, because it cannot inherit the protection above it',
 };
 
 /** @param {Api.Problem} problem */

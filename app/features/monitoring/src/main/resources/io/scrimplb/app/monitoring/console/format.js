@@ -79,6 +79,13 @@ export const readable = text =>
     )
     .replace(/(?<=\()[a-z-]+(?=\))/g, code => ERROR_CAUSES[code] ?? code);
 
+/**
+ * Reads a switch of the configuration, which a file may spell in several ways.
+ *
+ * @param {boolean | string} [value]
+ */
+export const isYes = value => /^(true|yes|on)$/i.test(String(value));
+
 /** @param {string} time */
 export function ago(time) {
   const minutes = Math.floor((Date.now() - Date.parse(time)) / 60e3);

@@ -1,6 +1,6 @@
 // Describes the settings of an application in the words of its user, and not in those of its YAML.
 import { instanceName, PROTOCOLS } from './facts.js';
-import { capital, list, localTimes, plural } from './format.js';
+import { capital, isYes, list, localTimes, plural } from './format.js';
 
 /** @typedef {(value: string) => string} Wording */
 /** @typedef {{ key: string, value: string, origin: string }} Setting */
@@ -28,7 +28,7 @@ const DAY_SECONDS = 86400;
 const choice = words => value => (Object.hasOwn(words, value) ? words[value] : value);
 
 /** @type {Wording} */
-const yesOrNo = value => (/^(true|yes|on)$/i.test(value) ? 'yes' : 'no');
+const yesOrNo = value => (isYes(value) ? 'yes' : 'no');
 
 /** @type {Wording} */
 const time = value =>
@@ -116,6 +116,8 @@ const WORDS = {
   login: ['Login'],
   allow: ['Only from', networks],
   deny: ['Never from', networks],
+  public: ['Public', yesOrNo],
+  inherited: ['Inherited protection'],
   auth: ['Login'],
   'auth.users.*': ['User', () => ''],
   'auth.login': ['Single sign-on'],

@@ -1,6 +1,6 @@
 // Converts between the fields of the editor and the configuration of an application. What the editor has no field for
 // stays as it is.
-import { joined, phrases, words } from './format.js';
+import { isYes, joined, phrases, words } from './format.js';
 import { html } from './ui.js';
 
 /**
@@ -37,6 +37,7 @@ export const BLANK = {
   groups: '',
   allow: '',
   protectedPaths: '',
+  public: false,
   headers: /** @type {Header[]} */ ([]),
   check: false,
   checkPath: '',
@@ -165,7 +166,8 @@ const pairOf = text => text.split(/:\s*(.*)/, 2);
  * @param {Api.Keys} [keys]
  * @returns {Partial<Values>}
  */
-export function settingFields({ password, login, allow, 'protected-paths': paths, header, health } = {}) {
+export function settingFields(keys = {}) {
+  const { password, login, allow, 'protected-paths': paths, header, health } = keys;
   const users = listOf(password)
     .map(pairOf)
     .map(([name, hash]) => ({ name, hash, password: '' }));
@@ -178,6 +180,7 @@ export function settingFields({ password, login, allow, 'protected-paths': paths
     groups: joined(listOf(service?.groups), phrases),
     allow: joined(listOf(allow)),
     protectedPaths: joined(listOf(paths)),
+    public: isYes(keys.public),
     headers: listOf(header)
       .map(pairOf)
       .map(([name, value]) => ({ name, value })),
@@ -322,6 +325,7 @@ export function settingsOf(values, before, hashOf) {
   return {
     allow: accessList(words(values.allow), before.allow),
     'protected-paths': protectsHttp(values) ? orNothing(pathsIn(values.protectedPaths)) : undefined,
+    public: values.public || undefined,
     ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined }),
     health: values.check && hasChecks(values) ? health : undefined,
   };
@@ -390,6 +394,18 @@ export function accessOverride(wanted, before, access) {
     replace: orNothing([...replaced]),
     'replaced-hashes': hashes,
   };
+}
+
+/**
+ * The key public for the document applications/NAME. It is false only to overrule the application's definition.
+ *
+ * @param {boolean} wanted
+ * @param {Api.Keys} before the document so far
+ * @param {Api.Access} access
+ */
+export function publicOverride(wanted, before, access) {
+  if (wanted === access.public) return before.public;
+  return before.public == null ? wanted : wanted || undefined;
 }
 
 /** @param {Values} values */

@@ -1,6 +1,6 @@
 // The page that edits an application as YAML. The load balancer checks the text while it is typed.
 import { applicationPath, filePath, read, readDocument, readFile } from './api.js';
-import { save, validate } from './changes.js';
+import { deliberate, save, validate } from './changes.js';
 import { sentence, yaml } from './format.js';
 import { titleOf } from './titles.js';
 import {
@@ -177,7 +177,7 @@ function Editor({ name, source }) {
 
   useEffect(() => {
     let current = true;
-    validate(source.step(settled))
+    validate(deliberate(source.step(settled)))
       .then(() => [], errorsOf)
       .then(found => current && setChecked({ text: settled, errors: found }));
     return () => {
@@ -190,7 +190,7 @@ function Editor({ name, source }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await save([source.step(text)], `The settings of ${titleOf(name)} were saved`);
+      await save([deliberate(source.step(text))], `The settings of ${titleOf(name)} were saved`);
       location.hash = applicationLink(name);
     } catch (failure) {
       setChecked({ text, errors: errorsOf(/** @type {Error} */ (failure)) });

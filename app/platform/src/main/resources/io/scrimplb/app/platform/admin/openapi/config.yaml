@@ -84,6 +84,9 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     put:
       summary: Create or replace a document
+      description: >-
+        Omitting a password, login or allow list closes its routes. To end that protection, send its key as null, or add
+        `unprotect=true`.
       parameters:
         - {name: format, in: query, schema: {enum: [yaml]}, description: "Reads the body as YAML, and reports errors with their lines"}
         - name: strict
@@ -93,6 +96,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       requestBody:
         required: true
         content:
@@ -106,11 +110,12 @@ paths:
         "422": {$ref: "#/components/responses/Invalid"}
         default: {$ref: "#/components/responses/Error"}
     patch:
-      summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field
+      summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field, and ends the protection that it gave
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       requestBody:
         required: true
         content:
@@ -129,6 +134,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -144,11 +150,12 @@ paths:
       parameters:
         - name: revision
           in: query
-          description: By default, the revision before the last change, which is refused if another application has taken its routes
+          description: By default, the revision before the last change, which is refused if another application has taken its routes. Only that default ends the protection that the change had added
           schema: {$ref: "#/components/schemas/RevisionId"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -225,13 +232,24 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [defined, overriding, in-force, replaced, complete]
+                required: [defined, overriding, in-force, replaced, complete, inherited, public]
                 properties:
                   defined: {type: object, description: The keys in the application's definition}
                   overriding: {type: object, description: The keys in the document applications/NAME}
                   in-force: {type: object, description: The keys after the document applications/NAME is applied}
                   replaced: {type: array, items: {type: string}, description: The keys that the document replaces}
                   complete: {type: boolean, description: "Whether in-force has all of the protection. It lacks a second allow list, for example"}
+                  inherited:
+                    type: array
+                    description: The filters that some or all of its routes have from other applications
+                    items:
+                      type: object
+                      required: [kind, summary, from]
+                      properties:
+                        kind: {enum: [identity, network, refusal]}
+                        summary: {type: string, description: The filter in words}
+                        from: {type: string, description: The name of the application that it comes from}
+                  public: {type: boolean, description: "Whether the definition or the document applications/NAME says `public: true`"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/effective-config/{application}/definition:
     parameters:
@@ -340,6 +358,13 @@ components:
       in: header
       description: Change the document only if it still has this ETag
       schema: {type: string}
+    Unprotect:
+      name: unprotect
+      in: query
+      description: >-
+        End the protection that this change removes. Otherwise, routes that lose a password, login or allow list by
+        omission answer 503. Removing an application never ends its protection
+      schema: {type: boolean, default: false}
     Comment:
       name: comment
       in: query

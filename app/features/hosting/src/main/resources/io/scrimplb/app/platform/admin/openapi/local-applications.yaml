@@ -31,6 +31,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       requestBody:
         required: true
         content:
@@ -40,7 +41,7 @@ paths:
               required: [application]
               properties:
                 application: {type: string, description: "The application in the syntax of --app. For an existing application, the name is enough"}
-                settings: {type: object, description: "Additional keys of the application. Each replaces the current value, and null removes it"}
+                settings: {type: object, description: "Additional keys of the application. Each replaces the current value, and null removes it. Null for `password`, `login`, `allow` or `filters`, and any `protected-paths`, end the protection that they remove. If no protection is left and none is inherited, `public: true` is written"}
                 revision: {type: string, description: The change fails with 412 unless the file still has this revision}
             example: {application: "wiki=8082,example.com/wiki"}
       responses:
@@ -73,6 +74,7 @@ paths:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       requestBody:
         required: true
         content:
@@ -115,11 +117,12 @@ paths:
   /api/v1/local-changes/{id}/undo:
     post:
       summary: >-
-        Undo the last change that was made to an application through /api/v1/local-applications on this load balancer. Returns 409
-        if its file or documents have been edited since
+        Undo the last change that was made to an application through /api/v1/local-applications on this load balancer. This ends
+        the protection that the change had added. Returns 409 if its file or documents have been edited since
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, description: "The change's event and its Link header have the whole path", example: 0d4e0c1f6b7a4c55a1b2c3d4e5f60718}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Unprotect"}
       responses:
         "200":
           description: The change was undone. With dry-run, that was only checked

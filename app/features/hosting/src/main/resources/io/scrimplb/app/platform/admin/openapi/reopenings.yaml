@@ -12,7 +12,7 @@ paths:
               type: object
               required: [route]
               properties:
-                route: {type: string, description: "A host, for all its closed routes, the URL of one route, or `*.example.com` for the routes that hold nobody back"}
+                route: {type: string, description: "A host, for all its closed routes, the URL of one route, `*.example.com` for the routes that hold nobody back, `defaults` for lost filters for all applications, or `damaged` for records of protection that cannot be read"}
       responses:
         "200":
           description: The routes

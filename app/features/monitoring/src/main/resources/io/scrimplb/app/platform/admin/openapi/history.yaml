@@ -187,7 +187,7 @@ components:
                 message: {type: string, description: What is wrong with it}
                 hint: {type: string}
             redirect: {type: string, description: Where it redirects all requests}
-            protection: {$ref: "#/components/schemas/Protection", description: Protective filters that apply to the application's domains}
+            protection: {$ref: "#/components/schemas/Protection", description: "Protective filters that apply to the application's domains, including inherited ones"}
             partly: {$ref: "#/components/schemas/Protection", description: "The protective filters that exempt some paths, domains or clients"}
             maintenance:
               type: object
