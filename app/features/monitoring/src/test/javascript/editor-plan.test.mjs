@@ -9,7 +9,7 @@ import { load, plan } from './editor-plan.js';
 const OWNER = { owner: true, role: 'operator' };
 const ANNA = 'anna:$2y$hash-of-anna';
 const BOB = { login: 'password', users: [{ name: 'bob', password: 'secret' }] };
-const OPEN = { defined: {}, overriding: {}, 'in-force': {}, replaced: [] };
+const OPEN = { defined: {}, overriding: {}, 'in-force': {}, replaced: [], inherited: [], public: false };
 
 const COMMON = {
   'GET session': OWNER,
@@ -29,6 +29,7 @@ const existing = (defined = {}, override = null) => ({
     defined,
     overriding: override ?? {},
     'in-force': { ...defined, ...override },
+    public: override?.public ?? defined.public ?? false,
   },
 });
 
@@ -131,6 +132,24 @@ test('the settings of a labelled container go into an override, which says what 
   assert.deepEqual(removed.body, { replace: ['password'] });
 });
 
+test('the key public is written only where it changes something', async () => {
+  const bodyOf = async (answers, changes) => (await stepsFor('wiki', answers, changes))[0].body;
+  const file = { ...existing({ public: true }), ...inFile({ public: 'true' }) };
+
+  assert.deepEqual((await bodyOf(file, { public: false })).settings, { public: null });
+  assert.deepEqual(await bodyOf(existing(), { public: true }), { public: true });
+  assert.deepEqual(await bodyOf(existing({}, { public: true }), { public: false }), {});
+  assert.deepEqual(await bodyOf(existing({ public: true }), { public: false }), { public: false });
+  assert.deepEqual(await stepsFor('wiki', existing({ public: true }), {}), []);
+});
+
+test('a new application does not end the protection that its name still has', async () => {
+  const answers = { 'GET config/applications/wiki': { password: ANNA } };
+  const [step] = await stepsFor(null, answers, { ...NEW, machine: 'home', target: '3000' });
+
+  assert.deepEqual(step.query, { strict: true });
+});
+
 test('a list that admits nobody survives an edit of something else', async () => {
   const header = { headers: [{ name: 'X-A', value: 'b' }] };
   for (const closed of [{ password: [] }, { login: { name: 'sso', emails: [] } }, { allow: [] }]) {
@@ -140,8 +159,8 @@ test('a list that admits nobody survives an edit of something else', async () =>
 });
 
 const SPLIT = { ...existing({}, { password: ANNA }), ...inFile() };
-const TO_OVERRIDE = 'PUT config/applications/wiki?strict=true';
-const TO_FILE = 'POST local-applications';
+const TO_OVERRIDE = 'PUT config/applications/wiki?strict=true&unprotect=true';
+const TO_FILE = 'POST local-applications?unprotect=true';
 
 /** Saves a new port together with other changes, and returns the writes in the order in which they were sent. */
 async function writesFor(changes, answers) {
@@ -150,7 +169,7 @@ async function writesFor(changes, answers) {
     [TO_OVERRIDE]: {},
     [TO_FILE]: {},
     [`${TO_OVERRIDE}&dry-run=true`]: {},
-    [`${TO_FILE}?dry-run=true`]: {},
+    [`${TO_FILE}&dry-run=true`]: {},
     ...answers,
   });
   await write(steps).catch(error => writes.push({ call: error.message }));
@@ -173,13 +192,13 @@ test('protection is removed only after the old target has been replaced', async 
 test('nothing is written if any of the writes is invalid', async () => {
   const refusal = new Response('the port is wrong', { status: 422 });
 
-  assert.deepEqual(await writesFor(BOB, { [`${TO_FILE}?dry-run=true`]: refusal }), ['the port is wrong']);
+  assert.deepEqual(await writesFor(BOB, { [`${TO_FILE}&dry-run=true`]: refusal }), ['the port is wrong']);
 });
 
 test('the undo of several writes takes them back in the opposite order', async () => {
   const steps = await stepsFor('wiki', SPLIT, { target: '4000', ...BOB });
   const undo = new Response('{}', { headers: { Link: '</api/v1/local-changes/1/undo>; rel="undo"' } });
-  serve({ [TO_OVERRIDE]: {}, [TO_FILE]: undo, [`${TO_OVERRIDE}&dry-run=true`]: {}, [`${TO_FILE}?dry-run=true`]: {} });
+  serve({ [TO_OVERRIDE]: {}, [TO_FILE]: undo, [`${TO_OVERRIDE}&dry-run=true`]: {}, [`${TO_FILE}&dry-run=true`]: {} });
 
   assert.deepEqual(placesOf(await write(steps).then(({ undoSteps }) => undoSteps)), [
     'local-changes/1/undo',

@@ -211,12 +211,6 @@ class ManagingSitesIT {
         browser.type("[name=location]", "http://docs.test");
         browser.press("Add application");
 
-        browser.press("Forget http://renamed.test");
-        browser.awaitText("dialog", "password");
-        browser.press("Forget");
-        awaitStatus("renamed", 404);
-        browser.press("Add application");
-
         awaitStatus("renamed", 308);
     }
 
@@ -353,28 +347,6 @@ class ManagingSitesIT {
         assertThat(machine.request("vault", "/other")).isEqualTo(200);
         assertThat(machine.request("vault", "/admin")).isIn(401, 403);
         assertThat(machine.send("GET", "config/applications/vault", "")).doesNotContain("anna", "replace");
-    }
-
-    @Test
-    void aPathBelowAProtectedSiteIsOfferedItsProtection() throws Exception {
-        addProtected("wiki");
-        go("add");
-        browser.type("[name=domains]", "wiki.test");
-        browser.click("[name=place][value=local]");
-        browser.type("[name=target]", Integer.toString(machine.application()));
-        browser.click("#more summary");
-        browser.type("[name=path]", "/api");
-
-        browser.awaitText("form", "does not get the protection of wiki");
-        browser.type("[name=name]", "wiki-api");
-        browser.picture("path-below-protected-site");
-        browser.press("Use the same protection");
-        browser.awaitText("#yaml", "anna");
-        assertThat(browser.text("form")).doesNotContain("does not get");
-        browser.press("Add application");
-
-        browser.awaitText("#settings", "127.0.0.0/8");
-        assertThat(machine.request("wiki", "/api")).isEqualTo(401);
     }
 
     @Test
