@@ -136,12 +136,17 @@ class ProtectionConsoleIT {
     }
 
     @Test
-    void thePasswordOfALabelIsRemoved() throws Exception {
+    void theOnlyProtectionOfALabelStaysAndTheFormNamesTheLabelThatEndsIt() throws Exception {
         engine.run(ScriptedEngine.container(
                 "vault", "127.0.0.1", machine.application(), "scrimp.domains=vault.test", "scrimp.password=" + USER));
         awaitStatus("vault", "/", 401);
 
-        removePassword("vault");
+        go("apps/vault/edit");
+        browser.click("[name=login][value=none]");
+        browser.press("Save");
+
+        browser.awaitText("form [role=alert]", "scrimp.public=true");
+        assertThat(machine.request("vault", "/")).isEqualTo(401);
     }
 
     private static void addPassword(String name) {

@@ -386,7 +386,8 @@ export function accessOverride(wanted, before, access) {
   const hasOwnKey = ACCESS_KEYS.some(key => keys[key]);
   if (!hasOwnKey && wanted['protected-paths'] && !keepsPaths)
     throw new Error(
-      'This protection is set in labels, a file or filters, and can be limited to fewer paths only there.',
+      'This protection is set in labels, a file or filters, and can be limited to fewer paths only there. ' +
+        'Add public: true there too, or the other paths answer 503.',
     );
   return {
     ...keys,
