@@ -239,6 +239,7 @@ const inWords = origin =>
     .replace(/^(\/.*?)(:\d+:\d+)?$/, 'the file $1')
     .replace(/^document static-backends\/.*/, 'the console')
     .replace(/^(applications|static-backends|members)\/[^/]*$/, 'set in the console')
+    .replace(/^application (.*)/, (_, name) => `from ${titleOf(name)}`)
     .replace(/^defaults\/applications$/, 'set for all applications');
 
 /**

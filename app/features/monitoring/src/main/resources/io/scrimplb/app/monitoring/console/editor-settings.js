@@ -242,7 +242,7 @@ function PublicChoice({ values, field, start, refusal }) {
   const { problems } = useContext(Shared).site;
   const sites = useSitesAbove(values, start).map(name => titleOf(name));
   const hints = problems.filter(({ subject }) => subject.name === values.name).map(({ hint }) => hint);
-  const isClosed = [refusal, ...hints].some(text => text?.includes('public: true'));
+  const isClosed = [refusal, ...hints].some(text => /public(: |=)true/.test(text ?? ''));
   if (!sites.length && !isClosed && !start.values.public && !values.public) return null;
   return html`
     ${sites.length > 0 && !values.public && html`<p class="dim">It inherits the protection of ${list(sites)}.</p>`}

@@ -99,7 +99,7 @@ export function Message({ of: { message = '', hint } }) {
   /** @param {string} text */
   const withCode = text =>
     text
-      .split(/'((?:sudo )?scrimp (?:\\.|[^'\\])+|[a-z-]+: [[{][^']+|public: true|scrimp\.public=true)'/)
+      .split(/'((?:sudo )?scrimp (?:\\.|[^'\\])+|[a-z-]+: [[{][^']+|public: true)'/)
       .map((part, i) => (i % 2 ? html`<code>${part}</code>` : readable(part)));
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }

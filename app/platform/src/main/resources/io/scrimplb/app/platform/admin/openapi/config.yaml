@@ -246,7 +246,7 @@ paths:
                       type: object
                       required: [kind, summary, from]
                       properties:
-                        kind: {enum: [identity, network, refusal]}
+                        kind: {enum: [identity, network, refusal, unknown], description: It is unknown if an earlier release has announced the filter}
                         summary: {type: string, description: The filter in words}
                         from: {type: string, description: The name of the application that it comes from}
                   public: {type: boolean, description: "Whether the definition or the document applications/NAME says `public: true`"}
