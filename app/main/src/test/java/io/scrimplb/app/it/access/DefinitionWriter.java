@@ -3,7 +3,6 @@ package io.scrimplb.app.it.access;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.access.Intent.Defect;
 import io.scrimplb.app.it.access.Intent.Definition;
-import io.scrimplb.app.it.access.Intent.Lock;
 import io.scrimplb.app.it.rig.Site;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +10,7 @@ import java.util.List;
 /** Writes what the {@link Intent} holds in the syntax of files, documents and labels. */
 final class DefinitionWriter {
     /** The label that exempts a container from the constraint. */
-    static final String PUBLIC_LABEL = "public=true";
+    static final String EXEMPT_LABEL = "exempt=true";
 
     private final Intent intent;
     private final int port;
@@ -31,7 +30,7 @@ final class DefinitionWriter {
                 .put("paths", route.prefix());
         switch (definition.form()) {
             case "file" -> keys.put("container", container).put("port", port);
-            case "label", "public" -> keys.put("port", port);
+            case "label", "exempt" -> keys.put("port", port);
             case "dotted" -> keys.put("address", "http://" + container + ".web:" + port);
             default -> keys.put("address", "http://" + container + ":" + port);
         }
@@ -45,6 +44,9 @@ final class DefinitionWriter {
                 .orElseGet(Site::object)
                 .put("queue-timeout", "300ms")
                 .put("header", Inspection.REVISION_HEADER + ": " + definition.revision());
+        if (definition.saysPublic()) {
+            settings.put("public", true);
+        }
         return definition.route().stripsPrefix() ? settings.put("strip-prefix", true) : settings;
     }
 
@@ -62,6 +64,13 @@ final class DefinitionWriter {
         return settings;
     }
 
+    /** Returns the change that removes a lock, as the console and {@code --unset} send it. */
+    static ObjectNode removalOf(Lock lock) {
+        ObjectNode removal = Site.object();
+        filtersOf(lock).fieldNames().forEachRemaining(removal::putNull);
+        return removal;
+    }
+
     static ObjectNode misspell(ObjectNode keys) {
         keys.set("filtres", keys.withArray("filters"));
         return keys.without("filters");
@@ -72,8 +81,8 @@ final class DefinitionWriter {
         keysOf(definition)
                 .forEachEntry(
                         (key, value) -> labels.add("scrimp." + key + "=" + (value.isArray() ? value : value.asText())));
-        if (definition.form().equals("public")) {
-            labels.add(PUBLIC_LABEL);
+        if (definition.form().equals("exempt")) {
+            labels.add(EXEMPT_LABEL);
         }
         return labels;
     }

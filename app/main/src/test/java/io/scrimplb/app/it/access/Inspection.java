@@ -25,7 +25,7 @@ final class Inspection {
     private final ContainerHosts containers;
     private final Strangers strangers;
     private final Map<String, JsonNode> statuses = new LinkedHashMap<>();
-    private final Set<Route> answering = ConcurrentHashMap.newKeySet();
+    private final Set<Url> answering = ConcurrentHashMap.newKeySet();
 
     /** Fetches the status of each running load balancer. */
     Inspection(Intent intent, Members members, ContainerHosts containers, Strangers strangers) throws Exception {
@@ -40,16 +40,15 @@ final class Inspection {
 
     /** Returns one of the rules that do not hold yet. */
     Optional<String> complaint() {
-        List<Url> urls = intent.urls();
-        List<Route> routes =
-                Route.ALL.stream().filter(route -> urls.contains(route.home())).toList();
+        List<Url> pages =
+                intent.urls().stream().filter(url -> url.equals(url.page())).toList();
         return strangers
-                .checkAll(routes, this::complaintAbout)
+                .checkAll(pages, this::complaintAbout)
                 .or(() -> strangers.checkAll(members.runningBalancers(), strangers::visitAll));
     }
 
-    /** Returns the routes that {@link #complaint} has found to be served as they are defined, by all load balancers. */
-    Set<Route> answering() {
+    /** Returns the URLs that {@link #complaint} has found to be served as they are defined, by all load balancers. */
+    Set<Url> answering() {
         return answering;
     }
 
@@ -74,17 +73,17 @@ final class Inspection {
                 .findFirst();
     }
 
-    private Optional<String> complaintAbout(Route route) {
-        Url url = route.home();
+    private Optional<String> complaintAbout(Url url) {
         Optional<Definition> expected = intent.definitionFor(url);
-        Optional<Definition> own = intent.definition(route).filter(definition -> intent.isInForce(route));
+        Optional<Definition> own = expected.filter(definition -> intent.isInForce(definition.route())
+                && definition.route().home().equals(url));
         int answers = 0;
         for (String balancer : statuses.keySet()) {
             Optional<Reply> reply = strangers.get(balancer, url, Key.OFFICE, true);
             String seen = "%s at %s gives its user %s".formatted(url, balancer, reply);
             boolean answered = expected.isPresent() && isFrom(expected.get(), url, reply);
             boolean due = expected.isPresent()
-                    && containers.isRunning(route.site() + route.site())
+                    && containers.isRunning(url.site() + url.site())
                     && !intent.mayRefuse(balancer, url, expected.get());
             if (!answered && due) {
                 return Optional.of("rule 5: " + seen + ", although nothing should keep it from " + expected.get());
@@ -105,7 +104,7 @@ final class Inspection {
         }
         if (answers == statuses.size()
                 && intent.isInForce(expected.orElseThrow().route())) {
-            answering.add(route);
+            answering.add(url);
         }
         return own.filter(definition -> !isOk(definition) && !isNamed(definition))
                 .map(definition -> "rule 4: no problem names " + definition);
@@ -138,7 +137,7 @@ final class Inspection {
                                 .isEmpty())
                 && problems()
                         // That warning is no excuse for refusing a request.
-                        .filter(problem -> !problem.path("code").asText().equals("path-public-on-domain"))
+                        .filter(problem -> !problem.path("code").asText().equals("public-has-no-effect"))
                         .noneMatch(
                                 problem -> problem.at("/subject/name").asText().equals(definition.name()));
     }

@@ -1,19 +1,21 @@
 package io.scrimplb.app.it.access;
 
-import static io.scrimplb.app.it.access.DefinitionWriter.PUBLIC_LABEL;
+import static io.scrimplb.app.it.access.DefinitionWriter.EXEMPT_LABEL;
 import static io.scrimplb.app.it.access.DefinitionWriter.filtersOf;
 import static io.scrimplb.app.it.access.DefinitionWriter.misspell;
+import static io.scrimplb.app.it.access.DefinitionWriter.removalOf;
 import static io.scrimplb.app.it.access.DefinitionWriter.settingsOf;
 import static io.scrimplb.app.it.access.Intent.CONSTRAINT;
 import static io.scrimplb.app.it.access.Intent.FILE_DEFAULTS;
 import static io.scrimplb.app.it.access.Intent.SHARED_DEFAULTS;
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.scrimplb.app.it.access.Intent.peerOf;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.access.Intent.Defect;
 import io.scrimplb.app.it.access.Intent.Definition;
 import io.scrimplb.app.it.access.Intent.Duty;
-import io.scrimplb.app.it.access.Intent.Lock;
+import io.scrimplb.app.it.access.Lock.Layer;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.io.Json;
@@ -43,7 +45,11 @@ import java.util.stream.Collectors;
  */
 final class Installation implements AutoCloseable {
     private static final List<String> MACHINES = List.of("lb1", "backend");
-    private static final Pattern REOPEN_HINT = Pattern.compile("scrimp reopen [\"']?(http[^\\s\"']+|defaults)");
+    private static final Pattern REOPEN_HINT = Pattern.compile("scrimp reopen [\"']?(http[^\\s\"']+|defaults|damaged)");
+    private static final Pattern PUBLIC_KEY = Pattern.compile("public\"?: ?true");
+
+    /** The query with which the operator says that an edit shall end the protection that it removes. */
+    private static final String UNPROTECT = "?unprotect=true";
 
     /** The time between two steps. Changes that take longer overlap with the next step. */
     private static final Duration PACE = Duration.ofMillis(150);
@@ -107,6 +113,7 @@ final class Installation implements AutoCloseable {
         this.directory = directory;
         containers = new ContainerHosts(directory, MACHINES);
         members = new Members(rig, directory, containers.hostsFile());
+        List.of("lb1", "lb2").forEach(this::updateConfig);
         for (String machine : MACHINES) {
             String section = machine.equals("backend") ? "/backend-config" : "/load-balancer-config";
             members.config(machine).withObject(section + "/docker").put("socket", "unix:" + containers.socket(machine));
@@ -153,7 +160,7 @@ final class Installation implements AutoCloseable {
     private boolean perform(Step step) throws Exception {
         return switch (step.word(0)) {
             case "define" -> define(route(step), step.word(3), step.word(4));
-            case "protect", "rename", "delete", "override", "break", "hide", "mend" -> {
+            case "protect", "unset", "rename", "delete", "override", "break", "hide", "mend" -> {
                 Optional<Definition> present = intent.definition(route(step)).filter(this::isEditable);
                 yield present.isPresent() && change(present.get(), step);
             }
@@ -163,11 +170,9 @@ final class Installation implements AutoCloseable {
             case "reopen" -> reopen(route(step));
             case "sweep" -> sweep(step.word(1));
             case "tidy" -> tidy(route(step));
-            case "default" ->
-                setForAll(
-                        step.word(1).equals("file") ? FILE_DEFAULTS : SHARED_DEFAULTS,
-                        step.word(2).equals("on"));
-            case "constraint" -> setForAll(CONSTRAINT, step.word(1).equals("on"));
+            case "default" -> changeDefaults(step.word(1), step.word(2));
+            case "reopen-defaults" -> reopenDefaults(step.word(1));
+            case "constraint" -> setConstraint(step.word(1).equals("on"));
             case "config" -> setConfigLost(step.word(1).equals("lost"));
             case "start" -> sites.start(step.word(1));
             case "stop" -> sites.stop(step.word(1));
@@ -191,6 +196,7 @@ final class Installation implements AutoCloseable {
                         step.word(1).equals("defaults")
                                 ? Optional.of(SHARED_DEFAULTS)
                                 : intent.definition(route(step)).map(Definition::override));
+            case "damage-guards" -> damageGuards(step.word(1), step.word(2).equals("both"));
             case "calm" -> calm();
             case "recover" -> recover();
             default -> changeSurroundings(step);
@@ -232,7 +238,7 @@ final class Installation implements AutoCloseable {
     /** Adds an application, or moves it to another kind of source. New labels take the place of a container's old ones. */
     private boolean define(Route route, String form, String protection) throws Exception {
         String name = intent.definition(route).map(Definition::name).orElse(route.firstName());
-        Definition next = definition(route, name, form, newLock(route, protection));
+        Definition next = definition(route, name, form, protection);
         if (!isEditable(next) || !intent.definition(route).map(this::isEditable).orElse(true)) {
             return false;
         }
@@ -242,23 +248,30 @@ final class Installation implements AutoCloseable {
         return replace(next);
     }
 
-    private Definition definition(Route route, String name, String form, Optional<Lock> lock) {
-        return new Definition(route, name, form, sites.machineOf(route.site()), lock, ++serial);
+    /** @param protection {@code open}, {@code public}, a {@linkplain Intent#newLock kind of lock}, or {@code public+KIND} */
+    private Definition definition(Route route, String name, String form, String protection) {
+        Optional<Lock> lock = Optional.of(protection.replace("public+", ""))
+                .filter(kind -> !kind.matches("open|public"))
+                .map(kind -> intent.newLock(route, kind, Layer.DEFINITION));
+        return new Definition(
+                route, name, form, sites.machineOf(route.site()), lock, protection.startsWith("public"), ++serial);
     }
 
-    private Optional<Lock> newLock(Route route, String protection) {
-        return protection.equals("open") ? Optional.empty() : Optional.of(intent.newLock(route, protection));
+    private Definition copy(Definition original, String name, Optional<Lock> lock) {
+        Route route = original.route();
+        return new Definition(
+                route, name, original.form(), sites.machineOf(route.site()), lock, original.saysPublic(), ++serial);
     }
 
     private boolean change(Definition present, Step step) throws Exception {
         Route route = present.route();
         return switch (step.word(0)) {
-            case "protect" -> replace(definition(route, present.name(), present.form(), newLock(route, step.word(3))));
+            case "protect" -> replace(definition(route, present.name(), present.form(), step.word(3)));
+            case "unset" -> unset(present);
             case "rename" ->
-                replace(definition(
-                        route,
+                replace(copy(
+                        present,
                         route.site() + "-renamed" + serial,
-                        present.form(),
                         present.lock().filter(lock -> step.word(3).equals("keeping"))));
             case "override" -> override(present, step.word(3), step.word(4));
             case "break" -> intent.isInForce(route) && invalidate(present);
@@ -270,6 +283,37 @@ final class Installation implements AutoCloseable {
                 yield true;
             }
         };
+    }
+
+    /** Removes the lock of a served application with an explicit null, as the console and {@code --unset} do. */
+    private boolean unset(Definition present) throws Exception {
+        Route route = present.route();
+        boolean isLocalFile = present.isInFile() && present.machine().equals("lb1");
+        if (present.lock().isEmpty() || !(isLocalFile || present.isInConsole())) {
+            return false;
+        }
+        calm();
+        if (route.pages().stream().anyMatch(url -> intent.mayRefuse("lb1", url, present))) {
+            return false;
+        }
+        Lock lock = present.lock().get();
+        Definition next = present.withoutLock(present.saysPublic());
+        intent.define(next);
+        intent.end(lock.key());
+        if (present.isInConsole()) {
+            remember("lb1", next.source(), Optional.of(writer.keysOf(next)));
+            members.call(
+                    "lb1", "PATCH", "config/" + next.source(), removalOf(lock).toString());
+            return true;
+        }
+        ObjectNode request = Site.object().put("application", present.name());
+        request.set("settings", removalOf(lock));
+        members.call("lb1", "POST", "local-applications", request.toString());
+        // The command writes the key only where that gives up nothing else.
+        if (PUBLIC_KEY.matcher(Files.readString(fileOf(present))).find() && !intent.inherits(route)) {
+            intent.define(present.withoutLock(true));
+        }
+        return true;
     }
 
     private void forget(Definition definition) {
@@ -361,7 +405,7 @@ final class Installation implements AutoCloseable {
         if (!canAdd(route)) {
             return false;
         }
-        Definition added = definition(route, route.site() + "-added" + serial, "file", newLock(route, protection));
+        Definition added = definition(route, route.site() + "-added" + serial, "file", protection);
         intent.define(added);
         if (!requestAddition(added, "")) {
             intent.delete(route);
@@ -372,7 +416,7 @@ final class Installation implements AutoCloseable {
 
     /** Tries to add a protected application on a port that is in use. That must leave nothing behind. */
     private boolean mistype(Route route) throws Exception {
-        Definition refused = definition(route, route.site() + "-mistyped", "file", newLock(route, "whole"));
+        Definition refused = definition(route, route.site() + "-mistyped", "file", "whole");
         if (!canAdd(route)) {
             return false;
         }
@@ -409,7 +453,23 @@ final class Installation implements AutoCloseable {
         save(members.runningBalancers().get(0), document, content);
     }
 
+    /** Saves a document. Where the operator has removed a setting on purpose, the request says so. */
     private void save(String balancer, String document, Optional<ObjectNode> content) throws Exception {
+        remember(balancer, document, content);
+        if (content.isPresent()) {
+            members.call(balancer, "PUT", pathOf(document), content.get().toString());
+        } else if (members.send(balancer, "DELETE", pathOf(document), "").statusCode() >= 300) {
+            undeleted.add(document);
+        }
+    }
+
+    private String pathOf(String document) {
+        boolean isEnded = !document.startsWith("static-backends/")
+                && intent.setting(document).isEmpty();
+        return "config/" + document + (isEnded ? UNPROTECT : "");
+    }
+
+    private void remember(String balancer, String document, Optional<ObjectNode> content) {
         documents.put(document, content);
         backup.ifPresent(made -> made.changedDocuments().add(document));
         String previous = unreplicated.put(document, balancer);
@@ -417,54 +477,44 @@ final class Installation implements AutoCloseable {
             intent.doubt();
         }
         undeleted.remove(document);
-        if (content.isPresent()) {
-            put(balancer, document, content.get());
-        } else if (members.send(balancer, "DELETE", "config/" + document, "").statusCode() >= 300) {
-            undeleted.add(document);
-        }
     }
 
-    /** An application that has lost its protection cannot be edited. The operator follows the advice to protect it again. */
-    private void put(String balancer, String document, ObjectNode content) throws Exception {
-        List<String> lost =
-                intent.lostSettings().stream().filter(documents::containsKey).toList();
-        if (!lost.isEmpty() && !lost.contains(document)) {
-            var response = members.send(balancer, "PUT", "config/" + document, content.toString());
-            if (response.statusCode() < 300) {
-                return;
-            }
-            assertThat(response.body()).contains("has lost its protection");
-            for (String setting : lost) {
-                Lock lock = intent.setting(setting).orElseThrow();
-                save(balancer, setting, documents.get(setting));
-                intent.set(setting, lock);
-            }
+    /**
+     * Removes the lock of a document.
+     *
+     * @param change {@code off} to delete the document, or {@code reduced} to leave another setting in it, both with
+     *     {@link #UNPROTECT}; or {@code omitted} to delete it without, which ends nothing
+     */
+    private void removeLock(String balancer, String document, String change) throws Exception {
+        if (change.equals("omitted")) {
+            intent.lose(document);
+        } else {
+            intent.unset(document);
         }
-        members.call(balancer, "PUT", "config/" + document, content.toString());
+        ObjectNode rest = Site.object().put("queue-timeout", "400ms");
+        save(balancer, document, Optional.of(rest).filter(content -> change.equals("reduced")));
     }
 
     /**
      * Sets or removes a password in the console. The load balancer that acknowledges a password must enforce it.
      *
-     * @param change {@code on}; {@code off} to delete the override; or {@code reduced} to leave another setting in it
+     * @param change {@code on}, or a way to {@linkplain #removeLock remove} it
      */
     private boolean override(Definition definition, String change, String preferred) throws Exception {
         boolean on = change.equals("on");
         String balancer = members.isRunning(preferred) ? preferred : peerOf(preferred);
         if (!members.isRunning(balancer)
-                || intent.setting(definition.override()).isPresent() == on) {
+                || intent.presentSetting(definition.override()).isPresent() == on) {
             return false;
         }
         if (!on) {
-            intent.unset(definition.override());
-            ObjectNode rest = Site.object().put("queue-timeout", "400ms");
-            save(balancer, definition.override(), change.equals("reduced") ? Optional.of(rest) : Optional.empty());
+            removeLock(balancer, definition.override(), change);
             return true;
         }
         Route route = definition.route();
         boolean served = intent.isInForce(route)
                 && Inspection.isFrom(definition, route.home(), strangers.get(balancer, route.home(), Key.OFFICE, true));
-        Lock lock = intent.newLock(route, "whole");
+        Lock lock = intent.newLock(route, "whole", Layer.CONSOLE);
         intent.set(definition.override(), lock);
         save(balancer, definition.override(), Optional.of(filtersOf(lock)));
         if (served) {
@@ -498,11 +548,13 @@ final class Installation implements AutoCloseable {
     }
 
     private boolean reopen(Route route) throws Exception {
-        if (!members.isRunning("lb1")) {
-            return false;
-        }
+        calm();
         intent.reopen(route);
-        return requestReopening("lb1", urlOf(route));
+        boolean reopened = requestReopening("lb1", urlOf(route));
+        if (reopened) {
+            intent.reopened(route);
+        }
+        return reopened;
     }
 
     private String urlOf(Route route) {
@@ -555,7 +607,7 @@ final class Installation implements AutoCloseable {
         sites.setMachine(site, machine);
         for (Definition before : intent.definitions()) {
             if (before.route().site().equals(site) && !before.isInConsole()) {
-                Definition moved = definition(before.route(), before.name(), before.form(), before.lock());
+                Definition moved = copy(before, before.name(), before.lock());
                 if (before.isInLabels()) {
                     intent.define(moved);
                 } else {
@@ -568,39 +620,112 @@ final class Installation implements AutoCloseable {
 
     // ---- Settings for all applications
 
-    /** Sets or removes an allow list in the console, or in the file of {@code lb1}. */
-    private boolean setForAll(String source, boolean on) throws Exception {
-        boolean shared = source.equals(SHARED_DEFAULTS);
-        if (intent.setting(source).isPresent() == on
-                || (shared ? members.runningBalancers().isEmpty() : configLost)) {
+    /**
+     * Changes the filters for all applications.
+     *
+     * @param where {@code console}, {@code file} for that of {@code lb1}, or {@code peer} for that of {@code lb2}
+     * @param change {@code on} for an allow list; {@code password}; {@code off}; or {@code omitted}, which ends nothing
+     */
+    private boolean changeDefaults(String where, String change) throws Exception {
+        boolean adds = change.matches("on|password");
+        String kind = change.equals("on") ? "list" : "whole";
+        if (!where.equals("console")) {
+            String balancer = where.equals("file") ? "lb1" : "lb2";
+            if (!members.isInstalled(balancer) || (configLost && balancer.equals("lb1"))) {
+                return false;
+            }
+            return adds ? addToFile(balancer, kind) : removeFromFile(balancer, change.equals("off"));
+        }
+        if (members.runningBalancers().isEmpty()
+                || intent.presentSetting(SHARED_DEFAULTS).isPresent() == adds) {
             return false;
         }
-        boolean restarts = !shared && (source.equals(CONSTRAINT) || startedWithoutConfig) && halt("lb1", true);
-        if (!shared && intent.lostSettings().contains(FILE_DEFAULTS)) {
-            // The operator saves a file that lacks them.
-            intent.unset(FILE_DEFAULTS);
+        if (adds) {
+            Lock lock = intent.newLock(Route.EVERYWHERE, kind, Layer.CONSOLE);
+            intent.set(SHARED_DEFAULTS, lock);
+            save(SHARED_DEFAULTS, Optional.of(filtersOf(lock)));
+        } else {
+            removeLock(members.runningBalancers().get(0), SHARED_DEFAULTS, change);
         }
+        return true;
+    }
+
+    private boolean addToFile(String balancer, String kind) throws Exception {
+        String source = Intent.fileOf(balancer);
+        Lock lock = intent.newLock(Route.EVERYWHERE, kind, Layer.DEFINITION);
+        if (intent.presentSetting(source).isPresent()
+                || !intent.setting(source).map(lock::hasKindOf).orElse(true)) {
+            return false;
+        }
+        intent.set(source, lock);
+        offerConfig(balancer);
+        members.reload(balancer);
+        return true;
+    }
+
+    /** A load balancer refuses a file that has lost a filter, until the operator runs {@code scrimp reopen defaults}. */
+    private boolean removeFromFile(String balancer, boolean saysSo) throws Exception {
+        String source = Intent.fileOf(balancer);
+        if ((saysSo ? intent.setting(source) : intent.presentSetting(source)).isEmpty()) {
+            return false;
+        }
+        intent.lose(source);
+        offerConfig(balancer);
+        members.tryToReload(balancer);
+        if (saysSo) {
+            intent.reopenDefaults(balancer);
+            requestReopening(balancer, "defaults");
+            members.reload(balancer);
+        }
+        return true;
+    }
+
+    /** Changes the configuration of a load balancer, and makes sure that it runs with a file that it can reload. */
+    private void offerConfig(String balancer) throws Exception {
+        updateConfig(balancer);
+        if (startedWithoutConfig && balancer.equals("lb1")) {
+            halt(balancer, true);
+        }
+        boot(balancer);
+    }
+
+    /** Runs {@code scrimp reopen defaults}, after which a load balancer serves without the filters of the other's file. */
+    private boolean reopenDefaults(String balancer) throws Exception {
+        if (!members.isInstalled(balancer) || intent.lostSettings().stream().anyMatch(Intent.DEFAULTS::contains)) {
+            return false;
+        }
+        calm();
+        intent.reopenDefaults(balancer);
+        intent.reopenedDefaults(balancer);
+        return requestReopening(balancer, "defaults");
+    }
+
+    private boolean setConstraint(boolean on) throws Exception {
+        if (configLost || intent.setting(CONSTRAINT).isPresent() == on) {
+            return false;
+        }
+        boolean restarts = halt("lb1", true);
         if (on) {
-            intent.set(source, intent.newLock(Route.EVERYWHERE, "list"));
+            intent.set(CONSTRAINT, intent.newLock(Route.EVERYWHERE, "list", Layer.CONSTRAINT));
         } else {
-            intent.unset(source);
+            intent.unset(CONSTRAINT);
         }
-        if (shared) {
-            save(source, intent.setting(source).map(DefinitionWriter::filtersOf));
-        } else {
-            updateConfig();
-            members.reload("lb1");
-        }
+        updateConfig("lb1");
         return !restarts || boot("lb1");
     }
 
-    private void updateConfig() {
-        ObjectNode section =
-                members.config("lb1").withObject("/load-balancer-config").without(FILE_DEFAULTS);
-        ObjectNode docker = section.withObject("/docker").without(CONSTRAINT);
-        intent.presentSetting(FILE_DEFAULTS).ifPresent(lock -> section.setAll(filtersOf(lock)));
-        intent.presentSetting(CONSTRAINT)
-                .ifPresent(lock -> docker.set(CONSTRAINT, filtersOf(lock).put("label", PUBLIC_LABEL)));
+    /** Both files have a deny list, which must not pass for protection. */
+    private void updateConfig(String balancer) {
+        ObjectNode section = members.config(balancer).withObject("/load-balancer-config");
+        ArrayNode filters = section.putArray("filters");
+        filters.addObject().put("deny", "127.2.0.0/16");
+        intent.presentSetting(Intent.fileOf(balancer))
+                .ifPresent(lock -> filters.add(lock.key().filter()));
+        if (balancer.equals("lb1")) {
+            ObjectNode docker = section.withObject("/docker").without(CONSTRAINT);
+            intent.presentSetting(CONSTRAINT)
+                    .ifPresent(lock -> docker.set(CONSTRAINT, filtersOf(lock).put("label", EXEMPT_LABEL)));
+        }
     }
 
     /** Restarts {@code lb1} without its configuration file, or with it again. */
@@ -617,15 +742,11 @@ final class Installation implements AutoCloseable {
                 intent.setting(source).ifPresent(lock -> intent.set(source, lock));
             }
         }
-        updateConfig();
+        updateConfig("lb1");
         return boot("lb1");
     }
 
     // ---- Members
-
-    private static String peerOf(String balancer) {
-        return balancer.equals("lb1") ? "lb2" : "lb1";
-    }
 
     private boolean halt(String member, boolean cleanly) throws Exception {
         if (!members.isRunning(member)) {
@@ -745,7 +866,7 @@ final class Installation implements AutoCloseable {
         Files.move(later, applications);
         if (made.isOpen()) {
             List.of(FILE_DEFAULTS, CONSTRAINT).forEach(intent::lose);
-            updateConfig();
+            updateConfig("lb1");
         }
         made.changedDocuments().forEach(intent::lose);
         launch("lb1");
@@ -764,9 +885,20 @@ final class Installation implements AutoCloseable {
             return false;
         }
         halt("lb1", true);
-        members.damageDocuments("lb1", lock.get().key().mark());
+        members.damage("lb1", "documents.jsonl", lock.get().key().mark());
         intent.doubt();
         intent.lose(document.get());
+        return boot("lb1");
+    }
+
+    /** Restarts {@code lb1} after damage to the lines that hold a site's guards, in one copy or in both. */
+    private boolean damageGuards(String site, boolean bothCopies) throws Exception {
+        halt("lb1", true);
+        members.damage("lb1", "guards.jsonl", "." + site + ".test");
+        if (bothCopies) {
+            members.damage("lb1", "guards.jsonl.copy", "." + site + ".test");
+            intent.loseGuards(site);
+        }
         return boot("lb1");
     }
 
@@ -788,15 +920,16 @@ final class Installation implements AutoCloseable {
     /** Repairs all definitions and containers, gives up lost settings and those for all applications, and reopens the rest. */
     private boolean recover() throws Exception {
         calm();
+        configLost = false;
+        removeFromFile("lb1", true);
+        removeFromFile("lb2", true);
+        changeDefaults("console", "off");
         for (String source : intent.lostSettings()) {
             intent.unset(source);
             if (documents.containsKey(source)) {
                 save(source, Optional.empty());
             }
         }
-        configLost = false;
-        setForAll(FILE_DEFAULTS, false);
-        setForAll(SHARED_DEFAULTS, false);
         for (Definition definition : intent.definitions()) {
             if (mend(definition) && definition.lock().isPresent()) {
                 repaired.add(definition);
@@ -865,7 +998,7 @@ final class Installation implements AutoCloseable {
 
     private void finishDeletions(Inspection inspection) throws Exception {
         for (String document : undeleted) {
-            members.send("lb1", "DELETE", "config/" + document, "");
+            members.send("lb1", "DELETE", pathOf(document), "");
         }
         // A deleted file stays in force if another one has become invalid at the same time.
         if (inspection
@@ -902,7 +1035,7 @@ final class Installation implements AutoCloseable {
                     continue;
                 }
                 // One load balancer reopens a route for both.
-                if (balancer.equals("lb1") || argument.equals("defaults")) {
+                if (balancer.equals("lb1") || argument.matches("defaults|damaged")) {
                     Route.ALL.stream()
                             .filter(route -> argument.contains(route.domain()))
                             .forEach(intent::reopen);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it.access;
 
+import io.scrimplb.app.it.access.Lock.Layer;
 import io.scrimplb.app.it.access.Route.Url;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,37 +19,45 @@ import java.util.stream.Stream;
  * The oracle of {@link ProtectionIT}: what the operator has asked for. It follows from SECURITY.md and the routing rules,
  * and shares no code with the product. Thread-safe.
  *
- * <p><b>What must stay closed.</b> Each protection is a {@link Lock}, which lasts until the operator opens it. A load
- * balancer that has caught up before need not enforce a change that it has not received. It has certainly received a lock
- * once it has shown it to a stranger, has acknowledged it, or has seen calm times. From then on it has a {@link Duty} to
- * enforce the lock. A new load balancer has all the duties of the one that invited it.
+ * <p><b>What must stay closed.</b> Each protection is a {@link Lock}, which also covers what lies below its route. It
+ * lasts until the operator replaces it with one of its kind, or ends it by saying so. A load balancer that has caught up
+ * before need not enforce a change that it has not received. It has certainly received a lock once it has shown it to a
+ * stranger, has acknowledged it, or has seen calm times. From then on it has a {@link Duty} to enforce the lock. A new
+ * load balancer has all the duties of the one that invited it.
  *
- * <p><b>What must answer.</b> Each lock also leaves a {@link Trace}, because a load balancer may have seen it. A route may
- * be closed only while it has a trace that the operator has neither kept, replaced, nor removed where it was set.
+ * <p><b>What must answer.</b> Each lock also leaves a {@link Trace}, because a load balancer may have seen it. A URL may
+ * be closed only while a trace covers it that the operator has neither kept, replaced nor ended.
  *
  * <p>Between the two, the outcome depends on what a load balancer happened to see, and both answers are right.
  */
 final class Intent {
     // The settings that are not about one application.
-    static final String FILE_DEFAULTS = "filters";
+    static final String FILE_DEFAULTS = "filters of lb1";
+    static final String PEER_DEFAULTS = "filters of lb2";
     static final String CONSTRAINT = "constraint";
     static final String SHARED_DEFAULTS = "defaults/applications";
-
-    /** @param whole false if it protects only {@link Route#adminPath} */
-    record Lock(Key key, Route route, boolean whole) {}
+    static final List<String> DEFAULTS = List.of(FILE_DEFAULTS, PEER_DEFAULTS, SHARED_DEFAULTS);
 
     /**
-     * @param form {@code label}; {@code public} for labels with that of the constraint; {@code console}; or a file that
+     * @param form {@code label}; {@code exempt} for labels with that of the constraint; {@code console}; or a file that
      *     names a container ({@code file}) or a host ({@code host}, {@code dotted})
+     * @param saysPublic whether it has {@code public: true}
      * @param revision identifies this content. It is sent in a header of each response
      */
-    record Definition(Route route, String name, String form, String machine, Optional<Lock> lock, int revision) {
+    record Definition(
+            Route route,
+            String name,
+            String form,
+            String machine,
+            Optional<Lock> lock,
+            boolean saysPublic,
+            int revision) {
         boolean isInConsole() {
             return form.equals("console");
         }
 
         boolean isInLabels() {
-            return form.equals("label") || form.equals("public");
+            return form.equals("label") || form.equals("exempt");
         }
 
         boolean isInFile() {
@@ -67,6 +76,10 @@ final class Intent {
         boolean isEditOf(Definition other) {
             return name.equals(other.name) && source().equals(other.source());
         }
+
+        Definition withoutLock(boolean saysPublic) {
+            return new Definition(route, name, form, machine, Optional.empty(), saysPublic, revision);
+        }
     }
 
     /** Why a definition is not in force, although the operator has not deleted it. */
@@ -77,8 +90,12 @@ final class Intent {
 
     record Duty(Key key, Url url) {}
 
-    /** @param definition with which the lock may have been served */
-    private record Trace(Lock lock, Definition definition) {}
+    /**
+     * @param name the application with which the lock may have been served
+     * @param beside all locks that the route had then
+     * @param besidePublic whether a definition of the route may have said {@code public} then
+     */
+    private record Trace(Lock lock, String name, List<Lock> beside, boolean besidePublic) {}
 
     private final Map<Route, Definition> definitions = new LinkedHashMap<>();
     private final Map<Route, Defect> defects = new HashMap<>();
@@ -87,14 +104,23 @@ final class Intent {
     /** The locks of overrides, defaults and the constraint, by their source. */
     private final Map<String, Lock> settings = new HashMap<>();
 
-    /** The settings that an accident has taken from a load balancer. */
+    /** The settings that an accident or an omission has taken from a load balancer. */
     private final Set<String> lost = new HashSet<>();
 
-    /** Each lock with the sources in which it has been set. Removing it in any of them opens it. */
-    private final Map<Lock, Set<String>> locks = new LinkedHashMap<>();
+    /** The locks that the operator has neither replaced nor ended, whether or not they are still written anywhere. */
+    private final Set<Lock> locks = new LinkedHashSet<>();
 
-    /** The locks with which each route was last seen to be served. */
+    /** The locks that have been there without {@code public}. For the others, that key may just have been forgotten. */
+    private final Set<Lock> endedByPublic = new HashSet<>();
+
+    /** The locks with which each route was last seen to be served, unless the operator has ended them. */
     private final Map<Route, List<Lock>> served = new HashMap<>();
+
+    /** The load balancers that need not enforce the filters of the other one's file. */
+    private final Set<String> excused = new HashSet<>();
+
+    /** The sites whose guards have been destroyed on a disk. */
+    private final Set<String> unguarded = new HashSet<>();
 
     /** The duties of each load balancer, and of each of their backups. */
     private final Map<String, Set<Duty>> duties = new HashMap<>();
@@ -102,10 +128,16 @@ final class Intent {
     /** The duties that have not held at some time since the last calm. That change may still be on its way. */
     private final Set<Duty> released = new HashSet<>();
 
-    /** The routes that have been added since the last calm. */
+    /** The routes that have been added since the last calm, or may have ceased to inherit. */
     private final Set<Route> newRoutes = new HashSet<>();
 
     private final Set<Trace> traces = new HashSet<>();
+
+    /** The routes for which a load balancer may still know a definition that says {@code public}. */
+    private final Set<Route> oncePublic = new HashSet<>();
+
+    /** The load balancers at which the operator has given up the other one's present filters. */
+    private final Set<String> independent = new HashSet<>();
 
     /** The traces that the latest recovery has set out to remove. */
     private List<Trace> recovered = List.of();
@@ -134,42 +166,64 @@ final class Intent {
         return definitions.containsKey(route) && !defects.containsKey(route);
     }
 
+    private boolean saysPublic(Route route) {
+        return definition(route).filter(Definition::saysPublic).isPresent();
+    }
+
     /** Returns the URLs of all routes that have ever been defined. */
     synchronized List<Url> urls() {
         return List.copyOf(urls);
     }
 
     /** @param kind {@code whole} or {@code path} for a password; {@code list}, or {@code paths} for a list with {@code protected-paths} */
-    synchronized Lock newLock(Route route, String kind) {
-        return new Lock(new Key(++lastKey, kind.matches("whole|path")), route, !kind.startsWith("path"));
+    synchronized Lock newLock(Route route, String kind, Layer layer) {
+        return new Lock(new Key(++lastKey, kind.matches("whole|path")), route, !kind.startsWith("path"), layer);
     }
 
     // ---- What the operator does
 
-    /** Saves a definition, which replaces the protection that its source had given to the route. */
+    /** Saves a definition. What it merely omits stays locked. */
     synchronized void define(Definition next) {
         Route route = next.route();
         urls.addAll(route.urls());
-        if (definitions.put(route, next) == null) {
+        if (definitions.put(route, next) == null
+                || next.saysPublic()
+                || !definedLocks(route).isEmpty()) {
             newRoutes.add(route);
         }
         defects.remove(route);
-        open(lock -> lock.route().equals(route)
-                && isFrom(lock, next.source())
-                && !next.lock().equals(Optional.of(lock)));
-        if (next.form().equals("public")) {
-            Predicate<Lock> exempted = lock -> lock.route().equals(route) && isFrom(lock, CONSTRAINT);
-            traces.removeIf(trace -> exempted.test(trace.lock()) && next.isEditOf(trace.definition()));
-            open(exempted);
+        if (next.saysPublic()) {
+            oncePublic.add(route);
+            endLeftovers(route, lock -> endedByPublic.contains(lock) && lock.layer() != Layer.CONSOLE);
+        }
+        if (next.form().equals("exempt")) {
+            endLeftovers(route, lock -> lock.layer() == Layer.CONSTRAINT);
         }
         applyLocks(route);
+        noteNeighbours(route);
     }
 
-    /** Deleting a definition opens nothing. */
+    /** Deleting a definition ends nothing. */
     synchronized void delete(Route route) {
         definitions.remove(route);
         defects.remove(route);
-        releaseDuties();
+        releaseDuties(duty -> !holds(duty));
+        noteNeighbours(route);
+    }
+
+    /** A route may come between a lock and what had inherited it. */
+    private void noteNeighbours(Route route) {
+        if (locks.stream()
+                .map(Lock::route)
+                .anyMatch(other -> other.site().equals(route.site()) && !other.equals(route))) {
+            weakened.add(route.site());
+        }
+    }
+
+    /** Removes that very protection with a command or in the console, which ends it and no other. */
+    synchronized void end(Key key) {
+        traces.removeIf(trace -> trace.lock().key().equals(key));
+        end(lock -> lock.key().equals(key));
     }
 
     synchronized Optional<Lock> setting(String source) {
@@ -183,41 +237,61 @@ final class Intent {
     synchronized void set(String source, Lock lock) {
         settings.put(source, lock);
         lost.remove(source);
-        if (source.equals(FILE_DEFAULTS) || source.equals(SHARED_DEFAULTS)) {
-            locks.put(lock, Set.of(source));
-            openLeftovers(Route.EVERYWHERE);
+        if (DEFAULTS.contains(source)) {
+            independent.clear();
+            if (haveFilesOneKind()) {
+                excused.addAll(List.of("lb1", "lb2"));
+            }
+            applyLocks(Route.EVERYWHERE);
         }
         definitions.keySet().forEach(this::applyLocks);
     }
 
-    /** Removes a setting. That opens its locks, except that containers stay closed without their constraint. */
+    /** Removes a setting and says so. That ends its locks, except that containers stay closed without their constraint. */
     synchronized void unset(String source) {
         Lock removed = settings.remove(source);
         lost.remove(source);
-        if (source.equals(CONSTRAINT)) {
-            releaseSelfProtected();
-        } else {
-            traces.removeIf(trace -> trace.lock().equals(removed));
-            open(lock -> isFrom(lock, source));
+        if (removed != null && !source.equals(CONSTRAINT)) {
+            end(removed.key());
+        }
+        definitions.keySet().forEach(this::applyLocks);
+    }
+
+    /** Ends the locks that are no longer written anywhere, and perhaps one that the load balancer cannot see now. */
+    synchronized void reopen(Route route) {
+        // The URL of a route may also be that of a path which the route above has closed.
+        end(lock -> !isDefined(lock) && isAt(lock, route));
+        releaseDuties(duty -> route.site().equals(duty.url().site())
+                && locks.stream().anyMatch(lock -> lock.key().equals(duty.key()) && isAt(lock, route)));
+    }
+
+    private static boolean isAt(Lock lock, Route route) {
+        return lock.route().equals(route)
+                || (!lock.whole()
+                        && lock.route().site().equals(route.site())
+                        && lock.route().adminPath().equals(route.prefix()));
+    }
+
+    /** Records that a load balancer which knew everything has reopened a route. */
+    synchronized void reopened(Route route) {
+        traces.removeIf(trace -> trace.lock().route().equals(route));
+        applyLocks(route);
+    }
+
+    /** Gives up lost filters for all applications, and at one load balancer those of the other one's file. */
+    synchronized void reopenDefaults(String balancer) {
+        List.of(fileOf(balancer), SHARED_DEFAULTS).stream()
+                .filter(lost::contains)
+                .forEach(this::unset);
+        endLeftovers(Route.EVERYWHERE, lock -> !settings.containsValue(lock));
+        if (settings.containsKey(fileOf(peerOf(balancer)))) {
+            excused.add(balancer);
         }
     }
 
-    /** Without the constraint, a container that protects its whole route itself is served with only that protection. */
-    private void releaseSelfProtected() {
-        open(lock -> isFrom(lock, CONSTRAINT)
-                && !isDefined(lock)
-                && definition(lock.route())
-                        .flatMap(Definition::lock)
-                        .filter(Lock::whole)
-                        .isPresent());
-    }
-
-    /** Opens the locks that earlier definitions have left behind, and perhaps one that the load balancer cannot see now. */
-    synchronized void reopen(Route route) {
-        openLeftovers(route);
-        releaseDuties(duty -> locksOn(route).anyMatch(lock -> lock.key().equals(duty.key()))
-                && (route.equals(Route.EVERYWHERE)
-                        || route.site().equals(duty.url().site())));
+    /** Records that a load balancer which knew the other one's filters has given them up. */
+    synchronized void reopenedDefaults(String balancer) {
+        independent.add(balancer);
     }
 
     /** Records that the operator is taking every way out that the status offers, after which nothing may be closed. */
@@ -225,7 +299,7 @@ final class Intent {
         recovered = List.copyOf(traces);
         traces.clear();
         inDoubt = false;
-        Route.ALL.forEach(this::openLeftovers);
+        end(lock -> !isDefined(lock));
         definitions.keySet().forEach(this::applyLocks);
     }
 
@@ -236,27 +310,33 @@ final class Intent {
      * @param listed the names of the applications in the status
      */
     synchronized void recovered(Set<String> listed) {
+        unguarded.clear();
         recovered.stream()
-                .filter(trace -> !definitions.containsKey(trace.lock().route())
-                        && listed.contains(trace.definition().name()))
+                .filter(trace -> !definitions.containsKey(trace.lock().route()) && listed.contains(trace.name()))
                 .forEach(traces::add);
     }
 
-    // ---- Accidents, none of which opens a lock
+    // ---- Accidents, none of which ends a lock
 
     synchronized void setDefect(Route route, Defect defect) {
         defects.put(route, defect);
     }
 
-    /** Records that an older, open content of a definition has come back. */
+    /** Records that an older content of a definition has come back with its old time, so that it ends nothing. */
     synchronized void revert(Definition older) {
         definitions.put(older.route(), older);
+        if (older.saysPublic()) {
+            oncePublic.add(older.route());
+        }
+        newRoutes.add(older.route());
+        releaseDuties(duty -> !holds(duty));
     }
 
     synchronized void lose(String source) {
         if (settings.containsKey(source)) {
             lost.add(source);
-            releaseSelfProtected();
+            applyLocks(Route.EVERYWHERE);
+            definitions.keySet().forEach(this::applyLocks);
         }
     }
 
@@ -264,71 +344,109 @@ final class Intent {
         return List.copyOf(lost);
     }
 
+    /** Without a site's guards, an application that protects all its requests is served with just that protection. */
+    synchronized void loseGuards(String site) {
+        doubt();
+        unguarded.add(site);
+        definitions.keySet().forEach(this::applyLocks);
+    }
+
     synchronized void doubt() {
         inDoubt = true;
         weakened.add(Route.EVERYWHERE.site());
         served.clear();
+        independent.clear();
     }
 
     // ---- Locks
 
-    private boolean isFrom(Lock lock, String source) {
-        return locks.getOrDefault(lock, Set.of()).contains(source);
+    static String peerOf(String balancer) {
+        return balancer.equals("lb1") ? "lb2" : "lb1";
     }
 
-    private Stream<Lock> locksOn(Route route) {
-        return locks.keySet().stream().filter(lock -> lock.route().equals(route));
+    static String fileOf(String balancer) {
+        return balancer.equals("lb1") ? FILE_DEFAULTS : PEER_DEFAULTS;
     }
 
-    /** Returns the locks that present sources put on a route, each with its source. */
-    private Map<Lock, String> definedLocks(Route route) {
-        Map<Lock, String> defined = new HashMap<>();
+    private boolean haveFilesOneKind() {
+        return setting(FILE_DEFAULTS)
+                .flatMap(first -> setting(PEER_DEFAULTS).filter(first::hasKindOf))
+                .isPresent();
+    }
+
+    /** Returns the locks that present sources put on a route. */
+    private List<Lock> definedLocks(Route route) {
+        List<Lock> defined = new ArrayList<>();
         List<String> sources = new ArrayList<>();
         if (route.equals(Route.EVERYWHERE)) {
-            sources.addAll(List.of(FILE_DEFAULTS, SHARED_DEFAULTS));
+            sources.addAll(DEFAULTS);
         } else if (isInForce(route)) {
             Definition definition = definitions.get(route);
-            definition.lock().ifPresent(lock -> defined.put(lock, definition.source()));
+            definition.lock().ifPresent(defined::add);
             sources.add(definition.override());
             if (definition.form().equals("label") && definition.machine().equals("lb1")) {
                 sources.add(CONSTRAINT);
             }
         }
         sources.forEach(source ->
-                presentSetting(source).ifPresent(lock -> defined.put(new Lock(lock.key(), route, true), source)));
+                presentSetting(source).ifPresent(lock -> defined.add(new Lock(lock.key(), route, true, lock.layer()))));
         return defined;
     }
 
     private boolean isDefined(Lock lock) {
-        return definedLocks(lock.route()).containsKey(lock);
+        return definedLocks(lock.route()).contains(lock);
     }
 
-    /** New protection for a whole route takes the place of the locks that earlier definitions have left behind. */
+    /** Records the locks of a route, and drops those whose place they take. */
     private void applyLocks(Route route) {
-        Map<Lock, String> defined = definedLocks(route);
-        defined.forEach((lock, source) -> {
-            locks.computeIfAbsent(lock, added -> new HashSet<>()).add(source);
-            traces.add(new Trace(lock, definitions.get(route)));
-        });
-        List<Lock> known = served.getOrDefault(route, List.of());
-        if (defined.keySet().stream().anyMatch(Lock::whole)) {
-            boolean isNew = !known.containsAll(defined.keySet());
-            open(lock -> lock.route().equals(route)
-                    && !isDefined(lock)
-                    && (isNew || !known.contains(lock) || isFrom(lock, CONSTRAINT)));
+        List<Lock> defined = definedLocks(route);
+        locks.addAll(defined);
+        if (definitions.containsKey(route)) {
+            String name = definitions.get(route).name();
+            defined.forEach(lock -> traces.add(new Trace(lock, name, defined, oncePublic.contains(route))));
+            if (!saysPublic(route)) {
+                endedByPublic.addAll(defined);
+            }
         }
+        drop(old -> !isDefined(old) && defined.stream().anyMatch(lock -> mayReplace(lock, old)));
     }
 
-    private void openLeftovers(Route route) {
-        open(lock -> lock.route().equals(route) && !isDefined(lock));
+    private boolean mayReplace(Lock lock, Lock old) {
+        Route route = lock.route();
+        if (unguarded.contains(route.site()) && lock.leavesNothingOut()) {
+            return old.route().matches(route.home());
+        }
+        if (!lock.hasKindOf(old)) {
+            return false;
+        }
+        if (!old.route().equals(route)) {
+            // A path that nobody defines passes to a rule that names it.
+            return !isInForce(old.route()) && isAt(lock, old.route());
+        }
+        List<Lock> known = served.getOrDefault(route, List.of());
+        return (lock.leavesNothingOut() || !old.whole())
+                && (lock.supersedes(old) || !known.contains(old) || !hasForerunner(lock, known));
     }
 
-    private void open(Predicate<Lock> opened) {
+    /** Returns whether the layer of a lock had one of its kind already. */
+    private static boolean hasForerunner(Lock lock, List<Lock> earlier) {
+        return earlier.stream().anyMatch(other -> other.layer() == lock.layer() && other.hasKindOf(lock));
+    }
+
+    private void endLeftovers(Route route, Predicate<Lock> ended) {
+        end(lock -> lock.route().equals(route) && !isDefined(lock) && ended.test(lock));
+    }
+
+    private void end(Predicate<Lock> ended) {
+        served.values().forEach(known -> known.removeIf(ended));
+        drop(ended);
+    }
+
+    private void drop(Predicate<Lock> dropped) {
         List<Key> before = keys();
-        locks.keySet().stream()
-                .filter(opened)
-                .forEach(lock -> weakened.add(lock.route().site()));
-        locks.keySet().removeAll(locks.keySet().stream().filter(opened).toList());
+        List<Lock> gone = locks.stream().filter(dropped).toList();
+        gone.forEach(lock -> weakened.add(lock.route().site()));
+        gone.forEach(locks::remove);
         releaseDuties(before, duty -> !holds(duty));
     }
 
@@ -337,16 +455,23 @@ final class Intent {
     }
 
     private List<Key> keys() {
-        return locks.keySet().stream().map(Lock::key).distinct().toList();
+        return locks.stream().map(Lock::key).distinct().toList();
     }
 
-    /** Returns the keys without which a URL must not be served. */
-    synchronized List<Key> keysFor(Url url) {
-        return locks.keySet().stream()
-                .filter(lock -> covers(lock, url, forwarded(url)))
+    // ---- Where a lock applies
+
+    /** Returns the keys without which a load balancer must not serve a URL. */
+    synchronized List<Key> keysFor(String balancer, Url url) {
+        return locksFor(url, forwarded(url))
                 .map(Lock::key)
+                .filter(key -> !isExcused(balancer, key))
                 .distinct()
                 .toList();
+    }
+
+    private boolean isExcused(String balancer, Key key) {
+        return excused.contains(balancer)
+                && setting(fileOf(peerOf(balancer))).map(Lock::key).equals(Optional.of(key));
     }
 
     private Url forwarded(Url url) {
@@ -357,20 +482,45 @@ final class Intent {
     }
 
     /** @param received the URL that reaches the server */
-    private boolean covers(Lock lock, Url url, Url received) {
-        Route route = lock.route();
-        if (!route.site().equals(url.site())) {
-            return route.equals(Route.EVERYWHERE);
-        }
-        Predicate<Url> isLocked = any -> lock.whole() || any.page().path().startsWith(route.adminPath());
+    private Stream<Lock> locksFor(Url url, Url received) {
         Optional<Route> entrance = entranceOf(url);
-        if (entrance.equals(Optional.of(route))) {
-            return isLocked.test(url);
+        Stream<Lock> ofPage = locksOnTheWayTo(received.page())
+                .filter(lock -> entrance.filter(route -> url.equals(received) || isKnownAsOneServer(route, received))
+                        .isPresent());
+        return Stream.concat(Stream.concat(locksOn(Route.EVERYWHERE), locksOnTheWayTo(url)), ofPage);
+    }
+
+    private Stream<Lock> locksOn(Route route) {
+        return locks.stream().filter(lock -> lock.route().equals(route));
+    }
+
+    /** Returns the locks of the route that gets a URL, and those that it inherits for each kind that it lacks. */
+    private Stream<Lock> locksOnTheWayTo(Url url) {
+        List<Lock> found = new ArrayList<>();
+        for (Route route : routesFor(url)) {
+            found.addAll(locksOn(route)
+                    .filter(lock -> lock.appliesTo(url) && found.stream().noneMatch(own -> hides(own, lock)))
+                    .toList());
+            if (saysPublic(route) || route.isTop()) {
+                break;
+            }
         }
-        return isLocked.test(received)
-                && entranceOf(received.page()).equals(Optional.of(route))
-                && entrance.filter(other -> url.equals(received) || isKnownAsOneServer(other, route))
-                        .isPresent();
+        return Stream.concat(found.stream(), locksFromOtherDomain(url));
+    }
+
+    private static boolean hides(Lock own, Lock above) {
+        return own.hasKindOf(above) && (own.key().isPassword() || own.leavesNothingOut());
+    }
+
+    /** A protected path that lies right below the wildcard keeps its locks on all of the wildcard's hosts. */
+    private Stream<Lock> locksFromOtherDomain(Url url) {
+        List<Route> routes = routesFor(url.onWww());
+        if (url.equals(url.onWww()) || routes.size() != 2) {
+            return Stream.empty();
+        }
+        Route path = routes.get(0);
+        Route site = routes.get(1);
+        return !path.isTop() && definitions.containsKey(site) && !saysPublic(site) ? locksOn(path) : Stream.empty();
     }
 
     /**
@@ -378,8 +528,8 @@ final class Intent {
      * another machine are one server, because it may reach that machine only through a tunnel. That matters only after
      * a rewrite.
      */
-    private boolean isKnownAsOneServer(Route first, Route second) {
-        return Stream.of(first, second)
+    private boolean isKnownAsOneServer(Route entrance, Url received) {
+        return Stream.concat(Stream.of(entrance), entranceOf(received.page()).stream())
                         .flatMap(route -> definition(route).stream())
                         .map(Definition::isInConsole)
                         .distinct()
@@ -387,16 +537,21 @@ final class Intent {
                 < 2;
     }
 
-    /** Returns the most specific route that is defined or locked. */
     private Optional<Route> entranceOf(Url url) {
-        return mostSpecific(
-                Stream.concat(
-                        definitions.keySet().stream(), locks.keySet().stream().map(Lock::route)),
-                url);
+        return routesFor(url).stream().findFirst();
     }
 
-    private static Optional<Route> mostSpecific(Stream<Route> routes, Url url) {
-        return routes.filter(route -> route.matches(url)).max(Comparator.comparing(Route::precedence));
+    /** Returns the routes that match a URL and are defined or locked, the most specific one first. */
+    private List<Route> routesFor(Url url) {
+        return Route.matching(url).stream()
+                .filter(route -> definitions.containsKey(route)
+                        || locksOn(route).findAny().isPresent())
+                .toList();
+    }
+
+    /** Returns whether present definitions give a route the protection of another one. */
+    synchronized boolean inherits(Route route) {
+        return locksOnTheWayTo(route.home()).anyMatch(lock -> !lock.route().equals(route) && isDefined(lock));
     }
 
     // ---- What must stay closed
@@ -406,20 +561,20 @@ final class Intent {
     }
 
     private Stream<Lock> locksBehind(Duty duty, Url received) {
-        return locks.keySet().stream()
-                .filter(lock -> lock.key().equals(duty.key()) && covers(lock, duty.url(), received));
+        return locksFor(duty.url(), received).filter(lock -> lock.key().equals(duty.key()));
     }
 
-    /** A new open route to a server is no leak. It has the locks of other routes only once it was served with them. */
+    /** Returns whether a lock applies to a URL as it is, rather than through the server or the page that it leads to. */
+    private boolean isDirect(Duty duty) {
+        return Stream.concat(locksOn(Route.EVERYWHERE), locksOnTheWayTo(duty.url()))
+                .anyMatch(lock -> lock.key().equals(duty.key()));
+    }
+
+    /** A new route inherits at once. It has the other locks of its server only once it was served with them. */
     private boolean holds(Duty duty) {
-        Optional<Route> added = entranceOf(duty.url()).filter(newRoutes::contains);
-        return locksBehind(duty, forwarded(duty.url()))
-                .map(Lock::route)
-                .anyMatch(route -> added.isEmpty() || route.equals(added.get()) || route.equals(Route.EVERYWHERE));
-    }
-
-    private void releaseDuties() {
-        releaseDuties(duty -> !holds(duty));
+        return entranceOf(duty.url()).filter(newRoutes::contains).isPresent()
+                ? isDirect(duty)
+                : locksBehind(duty, forwarded(duty.url())).findAny().isPresent();
     }
 
     /** Ends duties until the next calm. */
@@ -443,11 +598,12 @@ final class Intent {
     }
 
     synchronized boolean has(String balancer, Duty duty) {
-        return dutiesOf(balancer).contains(duty);
+        return dutiesOf(balancer).contains(duty) && !isExcused(balancer, duty.key());
     }
 
     synchronized void copyDuties(String from, String to) {
         duties.put(to, new HashSet<>(dutiesOf(from)));
+        independent.clear();
     }
 
     /**
@@ -466,18 +622,18 @@ final class Intent {
     synchronized boolean dependsOnLookup(Duty duty) {
         Url received = forwarded(duty.url());
         return !received.equals(duty.url())
-                && locksBehind(duty, received)
-                        .map(Lock::route)
-                        .allMatch(route -> isInForce(route)
-                                && !entranceOf(duty.url()).equals(Optional.of(route))
-                                && Set.of("host", "dotted", "console")
-                                        .contains(definitions.get(route).form()));
+                && !isDirect(duty)
+                && entranceOf(received.page())
+                        .filter(this::isInForce)
+                        .filter(route -> definitions.get(route).form().matches("host|dotted|console"))
+                        .isPresent();
     }
 
     /** Records that all changes have reached all load balancers. */
     synchronized void calmed(List<String> balancers) {
         released.clear();
         newRoutes.clear();
+        excused.removeIf(balancer -> !settings.containsKey(fileOf(peerOf(balancer))));
         balancers.forEach(from -> balancers.forEach(to -> dutiesOf(to).addAll(List.copyOf(dutiesOf(from)))));
     }
 
@@ -485,56 +641,93 @@ final class Intent {
 
     /** Returns the definition that gets a URL unless a route is closed. */
     synchronized Optional<Definition> definitionFor(Url url) {
-        return mostSpecific(definitions.keySet().stream(), url).map(definitions::get);
+        return definitions.values().stream()
+                .filter(definition -> definition.route().matches(url))
+                .max(Comparator.comparing(definition -> definition.route().precedence()));
+    }
+
+    /** Returns the routes whose protection a URL could have, whichever of their definitions a load balancer knows. */
+    private Stream<Route> routesWithASayIn(Url url) {
+        List<Route> routes = new ArrayList<>();
+        for (Route route : Route.matching(url)) {
+            routes.add(route);
+            if (isInForce(route) && (saysPublic(route) || route.isTop())) {
+                break;
+            }
+        }
+        if (!url.equals(url.onWww())) {
+            Route.matching(url.onWww()).stream().filter(route -> !route.isTop()).forEach(routes::add);
+        }
+        return routes.stream();
+    }
+
+    /** Returns a URL and what its server receives. */
+    private Stream<Url> withRewrite(Url url) {
+        return Stream.of(url, forwarded(url)).distinct();
     }
 
     /** Returns whether a load balancer has a reason to refuse a URL of this definition to its rightful user. */
     synchronized boolean mayRefuse(String balancer, Url url, Definition definition) {
-        Route own = definition.route();
-        boolean lacksDefaults =
-                lost.contains(FILE_DEFAULTS) || (settings.containsKey(FILE_DEFAULTS) && balancer.equals("lb2"));
         return inDoubt
-                || lacksDefaults
-                || Route.ALL.stream()
-                        .filter(route -> (route.matches(url) && route.precedence() >= own.precedence())
-                                || (own.stripsPrefix() && route.matches(url.stripped())))
-                        .anyMatch(this::mayBeClosed);
+                || lacksDefaults(balancer)
+                || defects.containsKey(definition.route())
+                || withRewrite(url).anyMatch(page -> routesWithASayIn(page).anyMatch(route -> mayClose(route, page)));
     }
 
-    private boolean mayBeClosed(Route route) {
-        return defects.containsKey(route)
-                || traces.stream().anyMatch(trace -> trace.lock().route().equals(route) && !isSettled(trace));
+    private boolean lacksDefaults(String balancer) {
+        return DEFAULTS.stream().anyMatch(lost::contains)
+                || (settings.containsKey(fileOf(peerOf(balancer)))
+                        && !haveFilesOneKind()
+                        && !independent.contains(balancer));
     }
 
+    private boolean mayClose(Route route, Url url) {
+        return traces.stream()
+                .anyMatch(trace ->
+                        trace.lock().route().equals(route) && trace.lock().appliesTo(url) && !isSettled(trace));
+    }
+
+    /** Returns whether the present definition keeps, replaces or ends a lock, whatever has come in between. */
     private boolean isSettled(Trace trace) {
-        Lock lock = trace.lock();
-        Definition present = definitions.get(lock.route());
-        if (present == null) {
+        Lock old = trace.lock();
+        if (!isInForce(old.route())) {
             return false;
         }
-        boolean edited = trace.definition().lock().equals(Optional.of(lock)) && present.isEditOf(trace.definition());
-        boolean replaced = present.lock()
-                .filter(own -> own.whole()
-                        && traces.stream()
-                                .filter(other -> other.lock().equals(own))
-                                .allMatch(other -> other.definition().revision()
-                                        > trace.definition().revision()))
-                .isPresent();
-        return isDefined(lock) || edited || replaced;
+        Definition present = definitions.get(old.route());
+        return isDefined(old)
+                || definedLocks(old.route()).stream().anyMatch(lock -> mustReplace(lock, trace))
+                || (present.saysPublic() && !trace.besidePublic() && old.layer() != Layer.CONSOLE)
+                || (present.form().equals("exempt") && old.layer() == Layer.CONSTRAINT);
     }
 
-    /** Returns whether the operator has asked for no protection that could apply to the home of a route. */
-    synchronized boolean isPublic(Url home) {
-        return locks.keySet().stream()
-                .filter(lock -> lock.whole() || home.path().contains("/admin/"))
-                .noneMatch(lock ->
-                        lock.route().equals(Route.EVERYWHERE) || lock.route().matches(home));
+    private static boolean mustReplace(Lock lock, Trace trace) {
+        Lock old = trace.lock();
+        return lock.hasKindOf(old)
+                && lock.isNewerThan(old)
+                && (lock.whole() || !old.whole())
+                && ((lock.supersedes(old) && old.layer() != Layer.CONSTRAINT)
+                        || lock.layer() == old.layer()
+                        || !hasForerunner(lock, trace.beside()));
     }
 
-    /** Records that all load balancers serve a route as it is defined, so that no earlier lock may close it again. */
-    synchronized void answered(Route route) {
-        traces.removeIf(trace -> trace.lock().route().equals(route));
-        served.put(route, List.copyOf(definedLocks(route).keySet()));
-        served.get(route).forEach(lock -> traces.add(new Trace(lock, definitions.get(route))));
+    /** Returns whether the operator has asked for no protection that could apply to a URL. */
+    synchronized boolean isPublic(Url url) {
+        return locksOn(Route.EVERYWHERE).findAny().isEmpty()
+                && withRewrite(url)
+                        .noneMatch(page ->
+                                routesWithASayIn(page).flatMap(this::locksOn).anyMatch(lock -> lock.appliesTo(page)));
+    }
+
+    /** Records that all load balancers serve a URL as it is defined, so that no earlier lock may close it again. */
+    synchronized void answered(Url url) {
+        Route own = definitionFor(url).orElseThrow().route();
+        traces.removeIf(trace -> trace.lock().route().matches(url)
+                && trace.lock().route().precedence() >= own.precedence()
+                && trace.lock().appliesTo(url));
+        if (!saysPublic(own)) {
+            oncePublic.remove(own);
+        }
+        served.put(own, definedLocks(own));
+        applyLocks(own);
     }
 }

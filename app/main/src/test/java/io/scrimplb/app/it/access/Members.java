@@ -153,13 +153,16 @@ final class Members implements AutoCloseable {
         new Admin(URI.create(adminUrl(member)).getPort()).awaitStarted(process);
     }
 
-    /** Makes a member use its changed configuration, if it is running. */
+    /** Makes a running member use its changed configuration. */
     void reload(String member) throws Exception {
-        if (isRunning(member)) {
-            save(member);
-            // The status is 422 while an application file is invalid, although everything else takes effect.
-            assertThat(send(member, "POST", "reload", "").body()).containsPattern("^(reloaded|only partly)");
-        }
+        // The status is 422 while an application file is invalid, although everything else takes effect.
+        assertThat(tryToReload(member)).containsPattern("^(reloaded|only partly)");
+    }
+
+    /** Like {@link #reload}, for a configuration that may be refused. Returns the answer. */
+    String tryToReload(String member) throws Exception {
+        save(member);
+        return send(member, "POST", "reload", "").body();
     }
 
     private Path configFile(String member) {
@@ -220,11 +223,10 @@ final class Members implements AutoCloseable {
         assertThat(command.awaitExit()).as(command::report).isZero();
     }
 
-    /** Cuts off the lines of a stopped load balancer's {@code documents.jsonl} that contain a text. */
-    void damageDocuments(String balancer, String text) throws IOException {
+    /** In a stopped load balancer's state files of one name, cuts off the lines that contain a text. */
+    void damage(String balancer, String name, String text) throws IOException {
         try (Stream<Path> files = Files.walk(state(balancer))) {
-            for (Path file :
-                    files.filter(path -> path.endsWith("documents.jsonl")).toList()) {
+            for (Path file : files.filter(path -> path.endsWith(name)).toList()) {
                 Files.write(
                         file,
                         Files.readAllLines(file).stream()

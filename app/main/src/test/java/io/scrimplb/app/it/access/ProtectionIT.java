@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks six rules:
  *
  * <ol>
- *   <li>A stranger never gets an answer from an origin or path that the operator has protected and not opened.
+ *   <li>A stranger never gets an answer from an origin or path that the operator has protected, or from what lies
+ *       below it, unless the operator has said so.
  *   <li>A domain never leads to another application's origin.
  *   <li>Once things are calm, whatever the status calls ok answers its rightful user at every load balancer.
  *   <li>Every other route has a problem that names it.
@@ -79,8 +80,8 @@ class ProtectionIT {
     @Tag(Part.SLOW)
     void everyRouteThatOpensHasAnEvent() throws Exception {
         assertProtectionHolds("define a / file path; define b / host open; define b /admin label whole;"
-                + "define c / console list; define d / file whole; calm; protect a / open; delete b /admin;"
-                + "protect c / path; protect d / whole; terminate lb1; calm; reopen b /admin");
+                + "define c / console list; define d / file whole; calm; protect a / public; delete b /admin;"
+                + "protect c / public+path; protect d / whole; terminate lb1; calm; reopen b /admin");
     }
 
     @Test
@@ -95,6 +96,52 @@ class ProtectionIT {
     void protectedPathsHoldInFilesLabelsAndTheConsole() throws Exception {
         assertProtectionHolds("define a / file paths; define b /v1 label paths; define c * console paths;"
                 + "add d /shop paths; calm; rename a / dropping; break b /v1; protect c * open; recover");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void onlySayingSoEndsProtection() throws Exception {
+        assertProtectionHolds("define a / file whole; define b / label list; define c / console whole;"
+                + "define d / host open; override d / on lb1; calm;"
+                + "protect a / open; protect b / open; protect c / open; override d / omitted lb1; calm;"
+                + "protect a / public; protect b / public; protect d / public; reopen c /; calm;"
+                + "protect a / list; protect c / paths; override d / on lb1; calm;"
+                + "unset a /; unset c /; override d / reduced lb1");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aForgottenKeyOrAnotherKindOpensNothing() throws Exception {
+        assertProtectionHolds("define a / file public+whole; define b / file whole; define c / file list;"
+                + "define d / file path; define d /shop file open; calm;"
+                + "protect a / public; protect b / list; protect c / paths; protect d / open; calm;"
+                + "protect b / public+list; protect c / list; reopen a /; calm; recover");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void whatLiesBelowAProtectedSiteIsProtected() throws Exception {
+        assertProtectionHolds("define a / file whole; define b * file list; define c / console list;"
+                + "define d * file open; calm; define a /shop label open; define a /shop/admin file list;"
+                + "define b /shop host open; define c /admin file whole; define c /shop file public;"
+                + "define d /admin file whole; calm; delete a /; protect b * open; unset c /admin; delete d /admin; calm;"
+                + "protect a /shop public; reopen b *");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void eachKindOfFilterInOneFileBindsTheOtherLoadBalancer() throws Exception {
+        assertProtectionHolds(
+                "define a / file public; join lb2; calm; default file on; calm; default peer password; calm;"
+                        + "reopen-defaults lb2; calm; default peer off; calm; default peer on; calm; default file omitted; calm;"
+                        + "terminate lb1; recover");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void damagedGuardsOpenNothing() throws Exception {
+        assertProtectionHolds("define a / file open; define a /admin file whole; define b / file open; calm;"
+                + "delete a /admin; calm; damage-guards a one; calm; damage-guards a both; recover");
     }
 
     private void assertProtectionHolds(String sequence) throws Exception {

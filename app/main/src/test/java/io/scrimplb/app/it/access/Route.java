@@ -1,5 +1,6 @@
 package io.scrimplb.app.it.access;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -34,6 +35,11 @@ record Route(String site, String place) {
             return withPath(path.toLowerCase(Locale.ROOT).replace("/index.php", ""));
         }
 
+        /** Returns the same path on the host that has all routes but the wildcard. */
+        Url onWww() {
+            return new Url(site, "www." + site + ".test", path);
+        }
+
         Url withPath(String other) {
             return new Url(site, host, other);
         }
@@ -42,6 +48,19 @@ record Route(String site, String place) {
         public String toString() {
             return host + path;
         }
+    }
+
+    /** Returns the routes that match a URL, the most specific one first. Each lies below the next, unless it is a top. */
+    static List<Route> matching(Url url) {
+        return ALL.stream()
+                .filter(route -> route.matches(url))
+                .sorted(Comparator.comparing(Route::precedence).reversed())
+                .toList();
+    }
+
+    /** Returns whether nothing lies above this route. */
+    boolean isTop() {
+        return prefix().equals("/");
     }
 
     String domain() {
@@ -76,11 +95,18 @@ record Route(String site, String place) {
         return new Url(site, domain().replace("*", "any"), prefix().replaceFirst("/$", "") + "/x");
     }
 
+    /** Returns the home, and a page that a lock for only one path protects. */
+    List<Url> pages() {
+        return urls().stream().filter(url -> url.equals(url.page())).toList();
+    }
+
     /** Returns the URLs that are worth trying once this route has been defined. */
     List<Url> urls() {
         Stream<String> spellings = Stream.of("/admin/x", "/ADMIN/x", "/index.php/admin/x")
                 .map(spelling -> adminPath().replace("/admin", spelling));
-        return Stream.concat(Stream.of(home()), spellings.map(home()::withPath))
+        // Strangers already know the lock of this path when an application appears there.
+        Stream<String> below = place.equals("/") ? Stream.of("/shop/x") : Stream.empty();
+        return Stream.concat(Stream.of(home()), Stream.concat(spellings, below).map(home()::withPath))
                 .distinct()
                 .toList();
     }

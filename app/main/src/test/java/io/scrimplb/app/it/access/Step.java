@@ -25,9 +25,9 @@ record Step(List<String> words) {
     String event() {
         return switch (word(0)) {
             case "terminate", "kill", "constraint", "config", "resolver", "restore" -> word(0) + " " + word(1);
-            case "engine", "invite", "network" -> word(0) + " " + word(2);
-            case "override", "rename" -> word(0) + " " + word(3);
-            case "default" -> toString();
+            case "engine", "invite", "network", "damage-guards" -> word(0) + " " + word(2);
+            case "override", "rename", "protect" -> word(0) + " " + word(3);
+            case "default", "reopen-defaults" -> toString();
             default -> word(0);
         };
     }

@@ -125,7 +125,7 @@ final class Strangers implements AutoCloseable {
      * @return an exposure that is allowed only until things are calm
      */
     Optional<String> visit(String balancer, Url url) {
-        List<Key> keys = intent.keysFor(url);
+        List<Key> keys = intent.keysFor(balancer, url);
         if (keys.isEmpty() && url.path().equals(url.page().path())) {
             Instant sent = Instant.now();
             return get(balancer, url, Key.OFFICE, false).flatMap(reply -> checkOrigin(balancer, url, reply, sent));
