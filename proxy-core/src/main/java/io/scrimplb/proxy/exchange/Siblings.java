@@ -122,6 +122,17 @@ final class Siblings {
                     && (prefix.isEmpty() || other.filters().mayRewrite(url, path))
                     && counts.test(other, routedPart);
             Route other = routes.match(head, url, protects);
+            // A protected route that leads elsewhere does not hide the rules that the routes above have for this
+            // server.
+            for (int slash = routedPart.lastIndexOf('/');
+                    slash >= 0
+                            && other != null
+                            && other.decidesAccess()
+                            && !isOwn(other)
+                            && !counts.test(other, routedPart);
+                    slash = routedPart.lastIndexOf('/', slash - 1)) {
+                other = routes.match(head, url.substring(0, slash + 1), protects);
+            }
             if (other != null && protects.test(other)) {
                 siblings.add(other.filters());
             }

@@ -30,6 +30,8 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     public static final List<String> OWN_COOKIES = List.of(OWN_COOKIE, "__Host-" + OWN_COOKIE);
 
     /** Extracts the host, without a trailing dot, from a URL that may contain placeholders. */
+    private static final Pattern PORT = Pattern.compile("^\\w+://[^/?]*:(\\d{1,5})(?=[/?]|$)");
+
     private static final Pattern HOST = Pattern.compile("^https?://(\\[[^]]+]|[\\w.-]*\\w)");
 
     /**
@@ -144,8 +146,9 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
      * A place that the load balancer or a browser must reach before the user has logged in.
      *
      * @param host in lower case; empty if the page is on the protected domain itself
+     * @param port empty if the URL names none
      */
-    public record Page(Optional<String> host, String path) {}
+    public record Page(Optional<String> host, Optional<Integer> port, String path) {}
 
     public List<Page> pages() {
         Stream<String> urls = kind instanceof Forward forward
@@ -155,6 +158,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
                         HOST.matcher(url.toLowerCase(Locale.ROOT))
                                 .results()
                                 .map(found -> found.group(1))
+                                .findFirst(),
+                        PORT.matcher(url)
+                                .results()
+                                .map(found -> Integer.valueOf(found.group(1)))
                                 .findFirst(),
                         url.replaceFirst("^\\w+://[^/?]*", "").replaceFirst("/?([?#].*)?$", "")))
                 .toList();

@@ -226,12 +226,12 @@ public final class ConfigResources {
         Consent.KEYS.stream()
                 .filter(name -> content.path(name).isNull())
                 .forEach(name -> removed.set(name, content.remove(name)));
-        return changes.save(
-                request,
-                key,
-                Optional.of(content.toString()),
-                changes.expected(request, key),
-                consent(request, removed));
+        ObjectNode before =
+                store.current().revision(key).map(RevisionJson::content).orElseGet(Json::object);
+        boolean omitsAnother =
+                Consent.KEYS.stream().anyMatch(name -> before.has(name) && !content.has(name) && !removed.has(name));
+        Consent consent = consent(request, omitsAnother ? Json.object() : removed);
+        return changes.save(request, key, Optional.of(content.toString()), changes.expected(request, key), consent);
     }
 
     private static Consent consent(AdminRequest request, ObjectNode named) {

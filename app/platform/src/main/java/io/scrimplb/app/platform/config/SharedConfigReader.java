@@ -27,7 +27,6 @@ import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.application.LocalTargetSchema;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.Setting;
 import io.scrimplb.app.platform.config.settings.SettingsDocument;
@@ -64,7 +63,7 @@ public final class SharedConfigReader {
 
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
-    private final Map<String, Lineage> lineages;
+    private final Map<String, Long> stamps;
     private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
@@ -95,7 +94,7 @@ public final class SharedConfigReader {
         SharedConfig config = earlier.config();
         problems = new TreeMap<>(earlier.byDocument());
         members = new HashMap<>(config.members());
-        lineages = new HashMap<>(config.lineages());
+        stamps = new HashMap<>(config.stamps());
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
@@ -110,8 +109,8 @@ public final class SharedConfigReader {
      */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
         SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
-        documents.forEach((kind, byName) ->
-                byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text), Lineage.NONE)));
+        documents.forEach(
+                (kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text), 0)));
         return reader.result();
     }
 
@@ -119,11 +118,11 @@ public final class SharedConfigReader {
      * Adds, replaces or removes a document.
      *
      * @param text a JSON object; empty to remove it
-     * @param lineage {@link Lineage#NONE} if the store has no record of the document
+     * @param stampMillis when it was last written or deleted, or 0 if the store has no record of the document
      */
-    public void put(String kind, String name, Optional<String> text, Lineage lineage) {
+    public void put(String kind, String name, Optional<String> text, long stampMillis) {
         problems.remove(kind + "/" + name);
-        lineages.compute(kind + "/" + name, (same, before) -> lineage.equals(Lineage.NONE) ? null : lineage);
+        stamps.compute(kind + "/" + name, (same, before) -> stampMillis == 0 ? null : stampMillis);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
                 // The earlier result's map must not be modified. It may hold thousands of applications, so copy it only
@@ -142,7 +141,7 @@ public final class SharedConfigReader {
                 // A document of an unknown kind has no parsed settings to remove.
             }
         }
-        text.ifPresent(content -> readDocument(kind, name, content, lineage.stampMillis()));
+        text.ifPresent(content -> readDocument(kind, name, content, stampMillis));
     }
 
     /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
@@ -179,7 +178,7 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, lineages, store),
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, stamps, store),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

@@ -149,8 +149,8 @@ public final class MapStorage<V> implements TableStorage<V> {
      */
     public boolean loadWithCopy(SavedState second) {
         copy = second;
-        List<List<V>> first = file.readLines(this::parse);
-        List<List<V>> others = second.readLines(this::parse);
+        List<List<V>> first = file.readTable(this::parse);
+        List<List<V>> others = second.readTable(this::parse);
         restore(Stream.concat(first.stream(), others.stream()).toList(), entry -> true);
         boolean isComplete = (!file.isUnreadable() && (!first.isEmpty() || !second.isUnreadable()))
                 || (!second.isUnreadable() && !others.isEmpty());
@@ -187,6 +187,9 @@ public final class MapStorage<V> implements TableStorage<V> {
 
     private Supplier<String> text() {
         List<V> all = List.copyOf(entries.values());
+        if (copy != null && all.isEmpty()) {
+            return () -> "\n";
+        }
         return () -> all.stream()
                 .map(entry -> definition.codec().encoder().apply(List.of(entry)).stripTrailing() + '\n')
                 .collect(Collectors.joining());

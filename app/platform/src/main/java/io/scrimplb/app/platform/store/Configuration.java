@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.store;
 
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.process.Difference;
 import java.util.Collections;
 import java.util.Optional;
@@ -31,13 +30,7 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
 
     /** Returns when a document was last written or deleted, in epoch milliseconds, or 0 if there is no record of it. */
     public long stampMillis(DocumentKey key) {
-        return lineage(key).stampMillis();
-    }
-
-    /** Returns the lineage of a document, even a deleted one, or {@link Lineage#NONE} if there is no record of it. */
-    public Lineage lineage(DocumentKey key) {
-        Document document = documents.get(key);
-        return document == null ? Lineage.NONE : document.lineage();
+        return revision(key).map(current -> current.time().toEpochMilli()).orElse(0L);
     }
 
     /** Returns the JSON content of all documents of a kind, keyed by name. */

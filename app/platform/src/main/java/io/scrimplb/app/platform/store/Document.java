@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.store;
 
-import io.scrimplb.app.platform.config.settings.Lineage;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,16 +8,16 @@ import java.util.Optional;
  *
  * @param current the effective revision, which has no content if the document was deleted
  * @param lost the revisions in the history that were overruled by a concurrent, later edit; usually empty
- * @param lineage the revisions on which the effective revision is based
+ *
  */
-public record Document(Revision current, List<Revision> lost, Lineage lineage) {
+public record Document(Revision current, List<Revision> lost) {
     public Document {
         lost = List.copyOf(lost);
     }
 
     /** Creates a document whose history cannot branch. */
     public Document(Revision current) {
-        this(current, List.of(), Lineage.linear(current.time().toEpochMilli()));
+        this(current, List.of());
     }
 
     /** Returns the content as a JSON object, or empty if the document was deleted. */

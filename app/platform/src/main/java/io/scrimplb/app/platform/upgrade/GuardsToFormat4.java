@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.upgrade;
 
 import io.scrimplb.app.platform.process.state.SavedStates;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Lets the differences between the load balancers' filters for all applications survive, and gives both tables of guards
@@ -30,7 +31,13 @@ final class GuardsToFormat4 {
             }
         });
         for (String name : List.of(DEFAULTS, "cluster/guards.jsonl")) {
-            files.read(name).ifPresent(text -> files.write(name + SavedStates.COPY, text));
+            Optional<String> text = files.read(name);
+            if (text.filter(String::isEmpty).isPresent()) {
+                // From now on, an empty file counts as damaged.
+                files.write(name, "\n");
+            } else {
+                text.ifPresent(lines -> files.write(name + SavedStates.COPY, lines));
+            }
         }
     }
 }

@@ -243,7 +243,7 @@ public final class StateUpgrade {
         format.write(mark);
     }
 
-    /** A converted file keeps its time, because a later time would count as an edit that may withdraw protection. */
+    /** A converted file keeps its time, because a later time would count as an edit that may replace protection. */
     private void write(Change change) throws IOException {
         beforeEachWrite.run();
         Path file = state.resolve(change.name());

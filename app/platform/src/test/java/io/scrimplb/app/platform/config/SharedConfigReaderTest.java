@@ -8,7 +8,6 @@ import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig.ApplicationOverride;
 import io.scrimplb.proxy.spec.AdminState;
@@ -64,9 +63,9 @@ final class SharedConfigReaderTest {
                 "applications/a", "{'max-in-flight': 1}",
                 "applications/b", "{'maintenance': {}}");
         SharedConfigReader reader = new SharedConfigReader(first);
-        reader.put("static-backends", "b", Optional.of("{\"address\": [\"10.0.0.2:80\"]}"), Lineage.NONE);
-        reader.put("static-backends", "gone", Optional.empty(), Lineage.NONE);
-        reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"), Lineage.NONE);
+        reader.put("static-backends", "b", Optional.of("{\"address\": [\"10.0.0.2:80\"]}"), 0);
+        reader.put("static-backends", "gone", Optional.empty(), 0);
+        reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"), 0);
         SharedConfig next = reader.result().config();
         assertThat(next.staticBackends()).isEqualTo(fresh.config().staticBackends());
         assertThat(next.staticBackends().get(0))

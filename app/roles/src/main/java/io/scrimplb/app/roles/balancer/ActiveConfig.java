@@ -23,7 +23,6 @@ import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
@@ -391,7 +390,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader reader = new SharedConfigReader(earlier);
         for (DocumentKey key :
                 after.since(before).keys(document -> document.current().key())) {
-            reader.put(key.kind(), key.name(), after.content(key), after.lineage(key));
+            reader.put(key.kind(), key.name(), after.content(key), after.stampMillis(key));
         }
         return reader.result();
     }
@@ -539,7 +538,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private SharedConfig readAlone(DocumentKey key, String content) {
         var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
         synchronized (candidateLock) {
-            reader.put(key.kind(), key.name(), Optional.of(content), Lineage.NONE);
+            reader.put(key.kind(), key.name(), Optional.of(content), 0);
         }
         return reader.result().config();
     }
@@ -611,7 +610,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {
         var reader = new SharedConfigReader(current);
         synchronized (candidateLock) {
-            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, Lineage.NONE));
+            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, 0));
         }
         return reader.result().config();
     }

@@ -35,6 +35,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -196,13 +197,21 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
 
     @Override
     public void reopening(Collection<Route> routes) {
+        // What inherits from a reopened route opens with it.
+        Set<String> owners = enforced.entries().stream()
+                .filter(entry -> routes.contains(entry.route()))
+                .map(Entry::application)
+                .collect(Collectors.toSet());
+        Set<String> heirs = new HashSet<>();
+        routes.forEach(route -> heirs.addAll(closedHeirs.getOrDefault(route.host() + route.path(), Set.of())));
+        inherited.forEach((name, filters) -> {
+            if (filters.stream().map(InheritedFilter::from).anyMatch(owners::contains)) {
+                heirs.add(name);
+            }
+        });
         enforced.recordReopening(routes);
-        // What lies below a reopened route opens with it.
         enforced.recordReopening(enforced.entries().stream()
-                .filter(entry -> routes.stream()
-                        .anyMatch(route -> closedHeirs
-                                .getOrDefault(route.host() + route.path(), Set.of())
-                                .contains(entry.application())))
+                .filter(entry -> heirs.contains(entry.application()))
                 .map(Entry::route)
                 .toList());
         save();

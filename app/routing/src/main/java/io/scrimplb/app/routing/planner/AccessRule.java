@@ -84,14 +84,15 @@ record AccessRule(Restriction restriction, FilterSpec filter, String owner, Opti
 
     /**
      * Returns this rule for the requests that meet none of the other rules' identity filters, if it is one itself. A
-     * request carries only one identity.
+     * request carries only one identity, apart from those that one application asks for together.
      */
     Stream<AccessRule> yieldingTo(List<AccessRule> others, Predicate<FilterSpec> appliesToAll) {
         if (kind() != Restriction.Kind.IDENTITY) {
             return Stream.of(this);
         }
         List<FilterSpec> rivals = others.stream()
-                .filter(other -> other.kind() == kind() && !other.restriction.equals(restriction))
+                .filter(other ->
+                        other.kind() == kind() && !other.restriction.equals(restriction) && !other.owner.equals(owner))
                 .map(AccessRule::filter)
                 .toList();
         return Conditions.apartFrom(filter, rivals, appliesToAll).stream().map(this::with);

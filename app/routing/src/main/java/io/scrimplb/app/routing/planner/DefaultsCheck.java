@@ -85,8 +85,7 @@ public final class DefaultsCheck {
         this.sharedHashes = shared.defaults().layer().accessHashes();
         this.store = shared.store();
         this.document = new FilterSource(
-                new Origin(
-                        Origin.Kind.DOCUMENT, DOCUMENT, shared.lineage(DOCUMENT).stampMillis()),
+                new Origin(Origin.Kind.DOCUMENT, DOCUMENT, shared.stampMillis(DOCUMENT)),
                 shared.defaults().layer());
         this.sources = Stream.concat(defaults.localSources().stream(), Stream.of(document))
                 .toList();
@@ -156,23 +155,33 @@ public final class DefaultsCheck {
             return own;
         }
         long stamp = nextStamp(now);
-        List<String> known =
-                own.places().stream().flatMap(place -> place.hashes().stream()).toList();
-        boolean hasGained = places.stream()
-                .filter(place -> !place.isShared())
-                .flatMap(place -> place.recorded().stream())
-                .anyMatch(recorded -> !known.contains(recorded.hash()));
         return new FileDefaults(
                 own.id(),
                 own.machine(),
                 hashes,
-                hasGained ? stamp : own.stampMillis(),
+                gainsKind(places) ? stamp : own.stampMillis(),
                 places,
                 proxies,
                 stamp,
                 own.reopenedMillis(),
                 own.acceptedMillis(),
                 own.endings());
+    }
+
+    /** Returns whether the file or the environment restricts some requests with a kind that they did not have. */
+    private boolean gainsKind(List<Place> places) {
+        List<Restriction> known = localRestrictions(own.places());
+        return localRestrictions(places).stream()
+                .anyMatch(next -> known.stream()
+                        .noneMatch(had -> had.hash().equals(next.hash()) || had.covers(next, Route.EVERYWHERE)));
+    }
+
+    private static List<Restriction> localRestrictions(List<Place> places) {
+        return places.stream()
+                .filter(place -> !place.isShared())
+                .flatMap(place -> place.recorded().stream())
+                .map(Protection::restriction)
+                .toList();
     }
 
     private List<Place> presentPlaces() {
@@ -195,16 +204,7 @@ public final class DefaultsCheck {
                 .flatMap(place -> place.recorded().stream())
                 .filter(recorded -> recorded.key().equals(present.key()))
                 // An older file must not turn the time back, or any state in between could replace the filter.
-                .map(recorded -> new Protection(
-                        present.restriction(),
-                        "",
-                        recorded.sinceMillis(),
-                        recorded.timeMillis(),
-                        0,
-                        "",
-                        false,
-                        false,
-                        false))
+                .map(recorded -> recorded.withRestriction(present.restriction()))
                 .reduce(present, Protection::combine);
     }
 
@@ -352,7 +352,7 @@ public final class DefaultsCheck {
                         own.id(),
                         own.machine(),
                         localHashes,
-                        stamp,
+                        gainsKind(presentPlaces()) ? stamp : own.stampMillis(),
                         presentPlaces(),
                         presentProxies(),
                         stamp,

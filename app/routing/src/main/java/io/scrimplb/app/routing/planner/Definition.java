@@ -56,6 +56,9 @@ public record Definition(Application application, Source source, List<InetSocket
         if (application.branch() != null) {
             return "write 'public: true' in its definition";
         }
+        if (timeMillis() == UNSAVED) {
+            return "add --public to your command, or write 'public: true'";
+        }
         return switch (application.origin().kind()) {
             case DOCUMENT -> "write 'public: true' in the console, or " + command + "a load balancer";
             case FILE -> "write 'public: true' in its file, or " + command + source.displayName();

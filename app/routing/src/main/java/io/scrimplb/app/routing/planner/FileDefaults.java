@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. Configuration files are
@@ -23,8 +24,7 @@ import java.util.function.Predicate;
  * @param id identifies the load balancer and its disk
  * @param machine the name of the load balancer
  * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
- * @param stampMillis when the file or the environment last gained a restriction, or the operator reopened the defaults;
- *     0 if never
+ * @param stampMillis when the file or the environment last gained a kind of restriction; 0 if never
  * @param places the filters by source, including the shared configuration
  * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed
@@ -86,7 +86,11 @@ public record FileDefaults(
         }
 
         Place withLost(List<Protection> entries) {
-            return new Place(origin, hashes, summary, store, true, Optional.of(entries));
+            String lostSummary = entries.stream()
+                    .map(entry -> entry.restriction().summary())
+                    .distinct()
+                    .collect(Collectors.joining(" and "));
+            return new Place(origin, hashes, lostSummary, store, true, Optional.of(entries));
         }
 
         Place without(Predicate<Protection> unwanted) {

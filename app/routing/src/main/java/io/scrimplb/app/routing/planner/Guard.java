@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param reopenedMillis when the operator last reopened the route, or 0. That drops the earlier entries
  * @param sharesServer whether another application has reached the route's server through a rewrite. The filters then
  *     also protected that application's spellings of the route, such as {@code /v1/admin} for {@code /admin}
- * @param heirs the applications without domains that have reached the route's server
+ * @param heirs the applications that go on inheriting the route's filters if their domains change or are lost
  * @param removal the application whose absent definitions the operator last dropped
  * @param offline the application that was last in maintenance on this route
  */
@@ -50,10 +50,13 @@ public record Guard(
     /** Maximum number of ended entries in one guard: more than one edit can end. The newest are kept. */
     private static final int MAX_ENDED_ENTRIES = 150;
 
+    /** As many applications as a cluster is designed for. */
+    private static final int MAX_HEIRS = 1_000;
+
     private static final Comparator<Protection> NEWEST_FIRST =
             Comparator.comparingLong(Protection::timeMillis).reversed().thenComparing(Protection::key);
 
-    /** An application without domains, and the path of the shared server that the route has protected. */
+    /** An application, and the path of its server that the route has protected. */
     public record Heir(String application, String path) {}
 
     /** Something that happened to an application, and when. */
@@ -77,6 +80,7 @@ public record Guard(
         heirs = heirs.stream()
                 .distinct()
                 .sorted(Comparator.comparing(Heir::application).thenComparing(Heir::path))
+                .limit(MAX_HEIRS)
                 .toList();
     }
 

@@ -92,8 +92,6 @@ final class Guards {
 
     /**
      * The protection that is missing on a guarded route.
-     *
-     * @param lost not empty
      */
     record Requirement(Route route, List<Protection> lost) {
         /** Returns the name under which the route was served. */
@@ -132,6 +130,13 @@ final class Guards {
                         || !required.route().equals(route)
                         || required.lost().stream()
                                 .anyMatch(entry -> entry.coverage().spans(route)));
+    }
+
+    /** Returns the protection that only the key {@code public} of a limited machine keeps from a route. It may be none. */
+    Requirement lossForOthers(Candidate limited, Route route) {
+        List<Protection> lost = new GuardRule(of(route), limited.offer().withoutPublic()).lost();
+        return new Requirement(
+                route, lost.stream().filter(entry -> !entry.limited()).toList());
     }
 
     /** The key {@code public} is ignored while another present definition protects the route. */
@@ -292,7 +297,7 @@ final class Guards {
 
     /** See {@link Guard#heirs}. */
     void recordHeir(Route route, Guard.Heir heir) {
-        if (store.isGuarded(route)) {
+        if (store.isGuarded(route) && !of(route).heirs().contains(heir)) {
             store.put(of(route).withHeir(heir));
         }
     }

@@ -16,13 +16,13 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -50,6 +50,7 @@ final class Inheritance {
     private final Guards guards;
     private final Findings findings;
     private final SortedMap<String, MergedApplication> applications = new TreeMap<>();
+    private final List<MergedApplication> withoutDomains = new ArrayList<>();
     private final Set<String> neededByLogins = new HashSet<>();
 
     // By the name of the application.
@@ -78,9 +79,14 @@ final class Inheritance {
                 name,
                 Stream.concat(routes.closedPathsOf(name).stream(), AccessRule.of(application.first(), policy).stream())
                         .toList()));
-        if (routes.unserved().isEmpty() && own.values().stream().allMatch(List::isEmpty)) {
+        if (guards.routes().isEmpty()
+                && routes.unserved().isEmpty()
+                && own.values().stream().allMatch(List::isEmpty)) {
             return List.of();
         }
+        applications.values().stream()
+                .filter(application -> application.first().hosts().contains(Claims.ANY_DOMAIN))
+                .forEach(withoutDomains::add);
         policy.forwarding().logins().forEach(this::findApplicationsOf);
         spreadProtectedPaths();
         return applications.values().stream()
@@ -137,13 +143,20 @@ final class Inheritance {
         MergedApplication application = routes.served().get(route);
         Guards.Requirement guard = routes.unserved().get(route);
         List<AccessRule> rules = new ArrayList<>();
-        if (application == null || guard != null) {
-            rules.addAll(lost(Objects.requireNonNull(guard)));
+        if (guard != null) {
+            rules.addAll(lost(guard));
+        }
+        if (application == null) {
             rules.addAll(fromAbove(route));
         } else {
             rules.addAll(withPaths(application));
-            if (!application.isPublic()) {
+            // The key of a limited machine exempts only its own endpoints.
+            boolean isLimited = application.first().source().isLimited();
+            if (guard != null || isLimited || !application.isPublic()) {
                 rules.addAll(lacking(route, application, offeredTo(route, application)));
+            }
+            if (isLimited && guard == null) {
+                rules.addAll(lost(guards.lossForOthers(application.first(), route)));
             }
         }
         rules.removeIf(rule -> rule.kind() == Restriction.Kind.REFUSAL);
@@ -199,7 +212,11 @@ final class Inheritance {
         for (LoginConfig.Page page : login.pages()) {
             routes.served().forEach((route, application) -> {
                 boolean isOnHost = page.host().map(route.host()::equals).orElseGet(() -> login.covers(route.host()));
-                if (route.kind() == Route.Kind.HTTP && isOnHost && route.path().length() > 1) {
+                boolean isOnPort = page.port().orElse(route.port()) == route.port();
+                if (route.kind() == Route.Kind.HTTP
+                        && isOnHost
+                        && isOnPort
+                        && route.path().length() > 1) {
                     var asked = new Route(route.kind(), route.port(), route.host(), page.path());
                     if (routes.fallback(asked)
                             .filter(found -> found.name().equals(application.name()))
@@ -216,11 +233,12 @@ final class Inheritance {
     private List<AccessRule> fromSameServer(MergedApplication heir) {
         List<AccessRule> rules = new ArrayList<>();
         applications.forEach((name, other) -> {
-            if (!ownOf(name).isEmpty()
-                    && !name.equals(heir.name())
-                    && !sharedPaths(heir, routes.routesOf(name), other.members())
-                            .isEmpty()) {
-                ownOf(name).forEach(rule -> asOnServer(rule, other).forEach(rules::add));
+            if (!ownOf(name).isEmpty() && !name.equals(heir.name())) {
+                List<String> paths = sharedPaths(heir, routes.routesOf(name), other.members());
+                ownOf(name).stream()
+                        .filter(rule -> !paths.isEmpty())
+                        .flatMap(rule -> asOnServer(rule, other, paths))
+                        .forEach(rules::add);
             }
         });
         routes.unserved().forEach((route, guard) -> {
@@ -236,7 +254,16 @@ final class Inheritance {
                                 rule.within(Conditions.of(List.of(), paths)).forEach(rules::add));
             }
         });
+        // Where two identity filters meet, the first holds.
+        rules.sort(Comparator.comparingInt(Inheritance::longestPath).reversed());
         return rules;
+    }
+
+    private static int longestPath(AccessRule rule) {
+        return Coverage.of(rule.filter()).paths().stream()
+                .mapToInt(String::length)
+                .max()
+                .orElse(0);
     }
 
     /**
@@ -258,14 +285,30 @@ final class Inheritance {
     }
 
     /** Returns a rule for the paths that its application's server sees. After a rewrite, those can be any. */
-    private static Stream<AccessRule> asOnServer(AccessRule rule, MergedApplication owner) {
-        List<String> paths = owner.first().application().paths();
+    private static Stream<AccessRule> asOnServer(AccessRule rule, MergedApplication owner, List<String> paths) {
         if (owner.rewritesPaths()) {
             return rule.kind() == Restriction.Kind.REFUSAL
                     ? Stream.of(rule)
                     : Stream.of(rule.with(Conditions.onAllUrls(rule.filter())));
         }
         return paths.contains("/") ? Stream.of(rule) : rule.within(Conditions.of(List.of(), paths));
+    }
+
+    /**
+     * Links the owner of an inherited rule to the heir's server. So that server stays protected in an application without
+     * domains, which the heir itself becomes if its file is cut short.
+     */
+    private void recordServerOf(MergedApplication heir, Route route, AccessRule rule) {
+        Optional<Route> guarded =
+                rule.guard().or(() -> routes.routesOf(rule.owner()).stream().findFirst());
+        if (guarded.isEmpty() || route.host().equals(Claims.ANY_DOMAIN)) {
+            return;
+        }
+        guards.recordHeir(guarded.get(), new Guard.Heir(heir.name(), "/"));
+        String path = heir.rewritesPaths() ? "/" : route.path();
+        withoutDomains.stream()
+                .filter(other -> other.sharesServerWith(heir.members()))
+                .forEach(other -> guards.recordHeir(guarded.get(), new Guard.Heir(other.name(), path)));
     }
 
     // ---- From the paths below
@@ -295,13 +338,16 @@ final class Inheritance {
             Set<Integer> ports,
             Set<Spread> done) {
         for (MergedApplication site : sitesAbove(path, owner, ports)) {
-            boolean optsOut = site.isPublic()
-                    && owner.filter(other -> hasAnotherServer(site, other)).isPresent();
-            if (optsOut
+            boolean isElsewhere =
+                    owner.filter(other -> hasAnotherServer(site, other)).isPresent();
+            if ((isElsewhere && site.isPublic())
                     || site.name().equals(owner.map(MergedApplication::name).orElse(""))
                     || site.first().onlyRedirects()
                     || !done.add(new Spread(site.name(), rules.get(0).owner(), path.path()))) {
                 continue;
+            }
+            if (owner.filter(other -> site.sharesServerWith(other.members())).isPresent()) {
+                guards.recordHeir(path, new Guard.Heir(site.name(), path.path()));
             }
             List<String> hosts = routes.routesOf(site.name()).stream()
                     .map(route -> new Route(route.kind(), route.port(), route.host(), path.path()))
@@ -317,13 +363,14 @@ final class Inheritance {
             List<AccessRule> earlier = List.copyOf(added);
             rules.stream()
                     .filter(rule -> !hosts.isEmpty() && !isExempt(site, rule))
+                    .filter(rule -> !isElsewhere || !hasOwnIdentity(site, path, rule))
                     .flatMap(rule -> rule.within(limit))
                     .flatMap(rule -> rule.yieldingTo(earlier, filter -> false))
                     .forEach(added::add);
         }
     }
 
-    /** Returns the application above a path, and those on other ports that may be that site after a move. */
+    /** Returns the application above a path, and those on other ports or domains that may be that site after a move. */
     private List<MergedApplication> sitesAbove(Route path, Optional<MergedApplication> owner, Set<Integer> ports) {
         Route parent = RouteAssignment.parent(path).orElse(null);
         if (parent == null) {
@@ -341,7 +388,28 @@ final class Inheritance {
                 .filter(site -> !hasStayed
                         || owner.filter(other -> site.sharesServerWith(other.members()))
                                 .isPresent());
-        return Stream.concat(near.stream(), moved).toList();
+        Stream<MergedApplication> renamed = guards.of(path).heirs().stream()
+                .filter(link -> link.path().equals(path.path()))
+                .flatMap(link -> Stream.ofNullable(applications.get(link.application())))
+                .filter(site ->
+                        owner.filter(other -> hasAnotherServer(site, other)).isEmpty());
+        return Stream.of(near.filter(site -> isSiteOf(site, path, owner)).stream(), moved, renamed)
+                .flatMap(sites -> sites)
+                .toList();
+    }
+
+    /** An application without domains lies above every path, but is its site only on the same server. */
+    private static boolean isSiteOf(MergedApplication site, Route path, Optional<MergedApplication> owner) {
+        return !site.first().hosts().contains(Claims.ANY_DOMAIN)
+                || path.host().equals(Claims.ANY_DOMAIN)
+                || owner.filter(other -> site.sharesServerWith(other.members())).isPresent();
+    }
+
+    /** The password of a path on another server must not open that path on the site's server. */
+    private boolean hasOwnIdentity(MergedApplication site, Route path, AccessRule rule) {
+        return rule.kind() == Restriction.Kind.IDENTITY
+                && ownOf(site.name()).stream()
+                        .anyMatch(other -> other.kind() == rule.kind() && other.appliesToAll(path));
     }
 
     private static boolean hasAnotherServer(MergedApplication site, MergedApplication path) {
@@ -427,6 +495,7 @@ final class Inheritance {
         Map<AccessRule, Map<String, Set<String>>> hostsByPath = new LinkedHashMap<>();
         for (Route route : all) {
             for (AccessRule rule : lacking(route, application, offeredTo(route, application))) {
+                recordServerOf(application, route, rule);
                 hostsByPath
                         .computeIfAbsent(rule, first -> new LinkedHashMap<>())
                         .computeIfAbsent(route.path(), first -> new LinkedHashSet<>())

@@ -42,7 +42,7 @@ public final class Planner {
      * @param definitions all present and absent definitions, with valid syntax
      * @param versions the state of the rollouts
      * @param storedGuards the guards, including those that have ended
-     * @param now the wall-clock time, which ends maintenance periods and stamps new guards
+     * @param now the wall-clock time, which ends maintenance periods
      */
     public static Plan plan(
             Collection<Definition> definitions,

@@ -125,15 +125,11 @@ public record Protection(
     }
 
     Protection withCoverage(Coverage part) {
+        return withRestriction(restriction.withCoverage(part));
+    }
+
+    Protection withRestriction(Restriction other) {
         return new Protection(
-                restriction.withCoverage(part),
-                application,
-                sinceMillis,
-                timeMillis,
-                configMillis,
-                layerHash,
-                limited,
-                despitePublic,
-                ended);
+                other, application, sinceMillis, timeMillis, configMillis, layerHash, limited, despitePublic, ended);
     }
 }

@@ -62,10 +62,10 @@ final class ProtectionText {
     static String wayOut(Definition definition, List<Protection> lost, String url) {
         String reopen = "run 'scrimp reopen " + QuotedText.forShell(url) + "'";
         if (lost.stream().allMatch(GuardRule::yieldsToPublic)) {
-            return "If you meant that, " + definition.publicAdvice() + ". You can also " + reopen + ".";
+            return "To serve without it, " + definition.publicAdvice() + ". You can also " + reopen + ".";
         }
         boolean ofConsole = lost.stream().anyMatch(entry -> entry.layer() == Layer.OVERRIDE);
-        return "If you meant that, " + reopen + "; the key 'public' does not end protection that was set "
+        return "To serve without it, " + reopen + "; the key 'public' does not end protection that was set "
                 + (ofConsole ? "in the console." : "while it already stood.");
     }
 
@@ -89,7 +89,8 @@ final class ProtectionText {
     private static String place(Protection entry) {
         return switch (entry.layer()) {
             case DEFINITION, ENVIRONMENT -> entry.configMillis() == 0 ? "" : " from the configuration file";
-            case TRAEFIK -> " from Traefik's labels";
+            case TRAEFIK ->
+                entry.configMillis() == 0 ? " from Traefik's labels" : " from docker.middlewares or docker.entrypoints";
             case CONSTRAINT -> " from docker.constraint";
             case OVERRIDE -> " from the console or 'scrimp add'";
         };

@@ -158,7 +158,9 @@ public enum RegistryProblem implements ProblemCode {
     NAME_TAKEN_BY_ENTRY(leftOut(
             "{source} is left out, because {other} defines {name} differently, although it has no running instance.",
             "If the container replaces that definition, {removal}. Otherwise, use another name.")),
-    FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
+    FILTERS_DIFFER(notMerged(
+            "other access filters",
+            "the same filters. To remove them, write 'public: true' in their place in every definition")),
     ACCESS_OVERRIDDEN(
             warning(
                     Subject.APPLICATION,

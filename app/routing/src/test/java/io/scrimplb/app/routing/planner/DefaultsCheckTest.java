@@ -12,7 +12,6 @@ import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults.FilterSource;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.platform.config.settings.SharedConfig.Store;
 import io.scrimplb.app.routing.registry.Definitions;
@@ -20,14 +19,13 @@ import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which changes withdraw the access filters for all applications, especially with a second load balancer. */
+/** Which changes end the access filters for all applications, especially with a second load balancer. */
 class DefaultsCheckTest {
     private static final Instant NOW = Instant.ofEpochMilli(1_000);
 
@@ -56,17 +54,17 @@ class DefaultsCheckTest {
         return serves();
     }
 
-    private boolean servesWithDocument(String json, long stamp, Long... ancestors) {
+    private boolean servesWithDocument(String json, long stamp) {
         var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-        reader.put("defaults", "applications", Optional.of(json), new Lineage(stamp, Optional.of(Set.of(ancestors))));
+        reader.put("defaults", "applications", Optional.of(json), stamp);
         shared = reader.result().config();
         return serves();
     }
 
     /** Removes the document's filters in the console. */
-    private boolean servesAfterEnding(long stamp, Long... ancestors) {
+    private boolean servesAfterEnding(long stamp) {
         own = check().entryAfter(new Ending(shared.defaults().layer().accessHashes(), stamp), NOW);
-        return servesWithDocument(OPEN, stamp, ancestors);
+        return servesWithDocument(OPEN, stamp);
     }
 
     private void continueOnASecondLoadBalancer() {
@@ -144,11 +142,11 @@ class DefaultsCheckTest {
 
     @Test
     void aDocumentLosesItsFiltersOnlyByAnEnding() {
-        servesWithDocument(ALLOW, 2, 1L);
-        assertThat(servesWithDocument(OPEN, 3, 2L)).isFalse();
+        servesWithDocument(ALLOW, 2);
+        assertThat(servesWithDocument(OPEN, 3)).isFalse();
 
-        servesWithDocument(ALLOW, 4, 3L);
-        assertThat(servesAfterEnding(5, 4L)).isTrue();
+        servesWithDocument(ALLOW, 4);
+        assertThat(servesAfterEnding(5)).isTrue();
     }
 
     @Test
@@ -231,7 +229,7 @@ class DefaultsCheckTest {
 
         assertThat(serves()).isFalse();
         assertThat(servesWithDocument(ALLOW, 2)).isTrue();
-        assertThat(servesAfterEnding(3, 2L)).isTrue();
+        assertThat(servesAfterEnding(3)).isTrue();
     }
 
     @Test
@@ -243,8 +241,8 @@ class DefaultsCheckTest {
         assertThat(serves()).isFalse();
         own = new FileDefaults("id2", "lb2", List.of(), 1, List.of(), Optional.empty(), 1, 1, 1, List.of());
         assertThat(serves()).as("although it was reopened earlier").isFalse();
-        assertThat(servesWithDocument(OTHER_ALLOW, 4, 3L)).isTrue();
-        assertThat(servesWithDocument(OPEN, 5, 4L, 3L)).isFalse();
+        assertThat(servesWithDocument(OTHER_ALLOW, 4)).isTrue();
+        assertThat(servesWithDocument(OPEN, 5)).isFalse();
         own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
     }
@@ -317,6 +315,25 @@ class DefaultsCheckTest {
     }
 
     @Test
+    void twoLoadBalancersWithDifferentKindsBothServeOnceEachIsReopened() {
+        servesWithFile("a", Definitions.keys(Definitions.password("ann")), 1);
+        ApplicationDefaults firstFile = local;
+        continueOnASecondLoadBalancer();
+        servesWithFile("a", ALLOW, 2);
+        FileDefaults first = new DefaultsCheck(table.get(0), List.of(own), firstFile, shared, proxies)
+                .reopening(List.of(), NOW)
+                .orElseThrow()
+                .entry();
+        table = List.of(first);
+
+        own = check().reopening(List.of(), NOW).orElseThrow().entry();
+
+        assertThat(servesWithFile("a", OTHER_ALLOW, 3)).isTrue();
+        assertThat(new DefaultsCheck(first, List.of(own), firstFile, shared, proxies).missing())
+                .isEmpty();
+    }
+
+    @Test
     void aChangeOfTheDocumentDoesNotOverruleTheFileOfAPeer() {
         servesWithFile("a", ALLOW, 1);
         continueOnASecondLoadBalancer();
@@ -338,7 +355,7 @@ class DefaultsCheckTest {
     }
 
     @Test
-    void aTrustedProxyIsLostWithItsFileButNotIfThatFileWithdrawsIt() {
+    void aTrustedProxyIsLostWithItsFileButNotIfThatFileRemovesIt() {
         proxies = List.of("10.0.0.1", "10.0.0.2");
         servesWithFile("a", OPEN, 5);
 

@@ -13,7 +13,6 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.Registry;
@@ -148,14 +147,10 @@ class GuardSuccessionTest {
     }
 
     /** Receives a revision of a shared application, and returns the answer at the protected URL. */
-    private String share(String settings, long stamp, Long... ancestors) {
+    private String share(String settings, long stamp) {
         var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
         String text = "{'domains': 'a.test', 'paths': '/admin', 'address': '192.0.2.9:80', " + settings + "}";
-        reader.put(
-                "static-backends",
-                "admin",
-                Optional.of(text.replace('\'', '"')),
-                new Lineage(stamp, Optional.of(Set.of(ancestors))));
+        reader.put("static-backends", "admin", Optional.of(text.replace('\'', '"')), stamp);
         SharedConfig shared = reader.result().config();
         cluster.registry.setPolicy(TestCluster.policy(shared));
         cluster.registry.setStaticApplications(List.of(
@@ -167,23 +162,23 @@ class GuardSuccessionTest {
     @ValueSource(strings = {"'compress': false", "'filters': [{'deny': '192.0.2.7'}]"})
     void anEditOfASharedApplicationThatMissedItsProtectionLiftsNothing(String edit) {
         share("'compress': true", 1);
-        assertThat(share("'allow': '192.0.2.0/24'", 2, 1L)).isEqualTo("admin protected");
+        assertThat(share("'allow': '192.0.2.0/24'", 2)).isEqualTo("admin protected");
 
-        assertThat(share(edit, 3, 1L)).isEqualTo("503");
-        assertThat(share(edit, 4, 3L, 1L)).isEqualTo("503");
+        assertThat(share(edit, 3)).isEqualTo("503");
+        assertThat(share(edit, 4)).isEqualTo("503");
 
-        assertThat(share("'allow': '192.0.2.0/25'", 5, 4L, 3L, 1L)).isEqualTo("admin protected");
-        assertThat(share(edit, 6, 5L, 4L, 3L, 1L)).isEqualTo("503");
-        assertThat(share(edit + ", 'public': true", 7, 6L)).isEqualTo("admin open");
+        assertThat(share("'allow': '192.0.2.0/25'", 5)).isEqualTo("admin protected");
+        assertThat(share(edit, 6)).isEqualTo("503");
+        assertThat(share(edit + ", 'public': true", 7)).isEqualTo("admin open");
     }
 
     @Test
-    void aSharedApplicationOpensAfterMoreEditsThanItsHistoryKeeps() {
+    void aSharedApplicationOpensAfterManyEdits() {
         for (long stamp = 1; stamp <= 100; stamp++) {
-            assertThat(share("'allow': '192.0.2.0/24'", stamp, stamp - 1)).isEqualTo("admin protected");
+            assertThat(share("'allow': '192.0.2.0/24'", stamp)).isEqualTo("admin protected");
         }
 
-        assertThat(share("'public': true", 101, 100L)).isEqualTo("admin open");
+        assertThat(share("'public': true", 101)).isEqualTo("admin open");
     }
 
     @Test
@@ -520,11 +515,7 @@ class GuardSuccessionTest {
         serveAndRemove("one", file("admin", URL, OPEN, 10));
         long stamp = cluster.policyInForce.shared().overrideMillis("admin");
         var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-        reader.put(
-                "applications",
-                "admin",
-                Optional.of("{\"filters\": [{\"of-a-later-release\": true}]}"),
-                new Lineage(stamp + 1, Optional.of(Set.of(stamp))));
+        reader.put("applications", "admin", Optional.of("{\"filters\": [{\"of-a-later-release\": true}]}"), stamp + 1);
 
         cluster.registry.setPolicy(TestCluster.policy(reader.result().config()));
 

@@ -311,7 +311,7 @@ class GuardsTest {
         cluster.decide("applications", "admin", ALLOW);
         run("one", file("admin", URL, OPEN, 1));
 
-        cluster.overrideUnaware("admin", OPEN);
+        cluster.decide("applications", "admin", OPEN);
         assertThat(answer()).isEqualTo("503");
         cluster.editOverride("admin", OPEN);
         assertThat(answer()).isEqualTo("503");

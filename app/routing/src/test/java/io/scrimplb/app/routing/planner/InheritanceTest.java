@@ -172,6 +172,105 @@ class InheritanceTest {
     }
 
     @Test
+    void aLoginOnAnotherPortExemptsNothing() {
+        var forward = new LoginConfig.Forward(
+                URI.create("http://a.test:9091/api/verify"), Optional.empty(), Optional.empty());
+        cluster.setLogins(new LoginConfig("sso", forward, List.of(), List.of(), List.of("a.test")));
+
+        run(file("site", "a.test/", keys("'login': 'sso'"), 1), api());
+
+        assertThat(at("a.test/api")).isEqualTo("api sso");
+    }
+
+    @Test
+    void aPathInheritsAllIdentityFiltersOfItsSite() {
+        String users = "{'auth': {'users': {"
+                + password("bob").replace("'password': ", "").replace("bob:", "bob': '")
+                + "}}, 'when': {'paths': '/api/admin'}}";
+        Application site = file("site", "a.test/", keys(password("anna"), "'filters': [" + users + "]"), 1);
+        run(site);
+        String ofSite = at("a.test/api/admin");
+
+        run(site, api());
+
+        assertThat(at("a.test/api/admin"))
+                .isEqualTo(ofSite.replace("site", "api"))
+                .isNotEqualTo(at("a.test/api"));
+    }
+
+    @Test
+    void theKeyOfALimitedMachineDoesNotOpenThePathsBelowIt() {
+        Application deep = file("deep", "a.test/api/v2", OPEN, 1).withPort(4001);
+        run(SITE, deep);
+        cluster.limited("shop", TestCluster.token("a.test"), api("'public': true"));
+        assertThat(List.of(at("a.test/api"), at("a.test/api/v2"))).containsExactly("api", "deep 10.0.0.0/8 anna");
+
+        run(deep);
+        cluster.limited("shop", TestCluster.token("a.test"), file("shop", "a.test/", PUBLIC, 2));
+
+        assertThat(List.of(at("a.test/"), at("a.test/api/v2"))).containsExactly("shop", "503");
+    }
+
+    @Test
+    void aRedirectThatHasLostOneRulePassesDownTheOthers() {
+        cluster.decide("applications", "site", keys(password("anna")));
+        run(file("site", "a.test/", keys(LAN, "'protected-paths': ['/admin']"), 1), api());
+
+        run(file("site", "a.test/", keys("'redirect': 'https://b.test'"), 2), api());
+
+        assertThat(at("a.test/api")).isIn("api anna", "503");
+    }
+
+    @Test
+    void aPathWhoseFileIsCutShortKeepsWhatItInherited() {
+        run(SITE, api());
+
+        run(SITE, file("api", "a.test/", OPEN, 2).withDomains(List.of()).withPort(4000));
+
+        assertThat(at("b.test/")).isEqualTo("api 10.0.0.0/8 anna");
+    }
+
+    @Test
+    void anApplicationWithoutDomainsGetsWhatAPathOnItsServerInherits() {
+        run(SITE, api(), file("bare", "a.test/", OPEN, 1).withDomains(List.of()).withPort(4000));
+
+        assertThat(List.of(at("b.test/"), at("b.test/api"))).containsExactly("bare", "bare 10.0.0.0/8 anna");
+    }
+
+    @Test
+    void thePasswordOfAPathOnAnotherServerDoesNotOpenTheSitesServer() {
+        run(withWww(SITE), ADMIN.withPort(4000));
+
+        assertThat(at("www.a.test/admin")).isEqualTo("site 10.0.0.0/8 anna");
+    }
+
+    @Test
+    void aProtectedPathFollowsItsSiteToAnotherDomain() {
+        run(file("site", "a.test/", OPEN, 1), ADMIN);
+
+        run(file("site", "b.test/", OPEN, 2), ADMIN);
+        assertThat(List.of(at("b.test/"), at("b.test/admin"))).containsExactly("site", "site root");
+
+        run(file("site", "b.test/", OPEN, 2), file("admin", "b.test/admin", keys(password("root")), 2));
+        assertThat(at("b.test/admin")).isEqualTo("admin root");
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anApplicationWithoutDomainsIsNotTheSiteOfAPathOnAnotherServer() {
+        Application blog =
+                file("blog", "a.test/", OPEN, 1).withDomains(List.of()).withPort(4000);
+        Application other = file("other", "c.test/admin", OPEN, 1).withPort(4001);
+
+        run(blog, other, ADMIN);
+        assertThat(List.of(at("b.test/admin"), at("c.test/admin"))).containsExactly("blog", "other");
+
+        run(blog, other);
+        assertThat(List.of(at("a.test/admin"), at("b.test/admin"), at("c.test/admin")))
+                .containsExactly("503", "blog", "other");
+    }
+
+    @Test
     void aPathDoesNotOpenWhenTheSiteGoesAwayUntilItSaysPublic() {
         run(SITE, api());
 

@@ -13,7 +13,6 @@ import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
@@ -319,7 +318,25 @@ public final class TestCluster {
 
     /** The same for several documents, by name. */
     public void decide(String kind, Map<String, String> texts) {
-        decide(kind, texts, true);
+        Map<String, String> documents = new HashMap<>(texts);
+        documents.replaceAll((name, text) -> text.replace('\'', '"'));
+        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
+        assertThat(read.problems()).isEmpty();
+        SharedConfig config = read.config();
+        long stamp = clock.millis() + ++documentChanges;
+        Map<String, Long> stamps = new HashMap<>(policyInForce.shared().stamps());
+        stamps.replaceAll((document, before) -> stamp);
+        texts.keySet().forEach(name -> stamps.put(kind + "/" + name, stamp));
+        stamps.put("defaults/applications", stamp);
+        policyInForce = policy(new SharedConfig(
+                config.defaults(),
+                config.applications(),
+                config.members(),
+                config.staticBackends(),
+                config.acmeEmail(),
+                stamps,
+                config.store()));
+        registry.setPolicy(policyInForce);
     }
 
     /** Edits an application's override in the console, which ends the filters that the edit removes. */
@@ -330,41 +347,6 @@ public final class TestCluster {
         List<Guard> ended = registry.guardsAfter(name, true, Consent.REMOVED.toEnding(before, after, Long.MAX_VALUE));
         guards.addAll(ended);
         registry.mergeGuards(ended);
-    }
-
-    /** Receives an override from a load balancer that had missed all earlier revisions. */
-    public void overrideUnaware(String name, String text) {
-        decide("applications", Map.of(name, text), false);
-    }
-
-    /** The store remembers only the parent of each revision. */
-    private void decide(String kind, Map<String, String> texts, boolean hasParent) {
-        Map<String, String> documents = new HashMap<>(texts);
-        documents.replaceAll((name, text) -> text.replace('\'', '"'));
-        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
-        assertThat(read.problems()).isEmpty();
-        SharedConfig config = read.config();
-        long stamp = clock.millis() + ++documentChanges;
-        Map<String, Lineage> lineages = new HashMap<>();
-        Stream.concat(
-                        policyInForce.shared().lineages().keySet().stream(),
-                        texts.keySet().stream().map(name -> kind + "/" + name))
-                .forEach(document -> {
-                    Set<Long> parents = hasParent
-                            ? Set.of(policyInForce.shared().lineage(document).stampMillis())
-                            : Set.of();
-                    lineages.put(document, new Lineage(stamp, Optional.of(parents)));
-                });
-        lineages.put("defaults/applications", Lineage.linear(stamp));
-        policyInForce = policy(new SharedConfig(
-                config.defaults(),
-                config.applications(),
-                config.members(),
-                config.staticBackends(),
-                config.acmeEmail(),
-                lineages,
-                config.store()));
-        registry.setPolicy(policyInForce);
     }
 
     public void setLogins(LoginConfig... logins) {

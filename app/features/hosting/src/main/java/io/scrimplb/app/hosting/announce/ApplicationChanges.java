@@ -357,7 +357,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 .toList();
         List<Restriction> has = Restriction.in(edited);
         boolean saysPublic = SettingsSchema.saysPublic(edited.options().settings());
-        boolean opens = consent != Consent.NONE && !saysPublic && !had.isEmpty() && has.isEmpty();
+        // On a path or without domains, the key would keep out the protection that the site gets later.
+        boolean isSite = !edited.domains().isEmpty() && edited.paths().contains("/");
+        boolean opens = isSite && consent != Consent.NONE && !saysPublic && !had.isEmpty() && has.isEmpty();
         boolean protects = saysPublic && !had.containsAll(has);
         if (settings.has(key) || !(opens || protects)) {
             return typed;

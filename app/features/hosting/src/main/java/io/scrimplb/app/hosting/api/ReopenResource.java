@@ -8,6 +8,7 @@ import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.routing.planner.DefaultsCheck;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +48,11 @@ public final class ReopenResource implements Resource.Handler {
         try {
             List<String> effects = route.length() > MAX_CHARS ? List.of() : changes.reopen(route, request.isDryRun());
             if (effects.isEmpty()) {
-                return Reply.text(409, "there is no such closed route; 'scrimp status' on a load balancer lists them");
+                return Reply.text(
+                        409,
+                        route.equals(DefaultsCheck.SUBJECT)
+                                ? "no filter for all applications is missing; if you have removed one, run 'scrimp reload' first"
+                                : "there is no such closed route; 'scrimp status' on a load balancer lists them");
             }
             if (!request.isDryRun()) {
                 log.info("{} has reopened {}", request.caller().name(), QuotedText.line(route));

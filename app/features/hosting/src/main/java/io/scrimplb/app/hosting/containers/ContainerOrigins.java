@@ -60,6 +60,7 @@ public final class ContainerOrigins {
         if (isPublic || config.constraint().isPresent()) {
             origin = origin.withConsulted(OuterSetting.DOCKER_CONSTRAINT, !isPublic);
         }
+        // Only a load balancer of state format 3 or earlier reads the next two settings.
         if (!config.entrypoints().isEmpty()) {
             origin = origin.withConsulted(
                     OuterSetting.DOCKER_ENTRYPOINTS,

@@ -4,7 +4,6 @@ import static io.scrimplb.app.monitoring.report.MonitoredBalancer.ALL_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.Document;
@@ -205,8 +204,8 @@ final class EventsTest {
         changes.accept(Configuration.EMPTY.with(winner));
 
         for (Revision current : List.of(winner, revision("r2", "alice", ""))) {
-            changes.accept(new Configuration(
-                    new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser), Lineage.NONE)))));
+            changes.accept(
+                    new Configuration(new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser))))));
         }
 
         assertThat(events(ALL_EVENTS).findValuesAsText("kind"))

@@ -24,7 +24,7 @@ import java.util.TreeMap;
  * therefore gets the time at which it was put in place.
  *
  * <p>The first state that is seen at a path always has its modification time. A backup leaves out this record, so the
- * files of a restore are as old as they were, and withdraw no later protection.
+ * files of a restore are as old as they were, and replace no later protection.
  */
 public final class FileTimes {
 

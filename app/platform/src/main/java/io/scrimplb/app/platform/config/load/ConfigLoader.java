@@ -228,7 +228,7 @@ public final class ConfigLoader {
 
     /**
      * Returns whether a file is empty or has only comments. That can be an accident, so it counts as a missing file, which
-     * withdraws no protection. A pipe does not count, because it is empty whenever it is read again.
+     * replaces no protection. A pipe does not count, because it is empty whenever it is read again.
      */
     static boolean hasNoSettings(Path file) {
         return Files.isRegularFile(file)

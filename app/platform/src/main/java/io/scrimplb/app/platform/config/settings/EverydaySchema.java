@@ -116,10 +116,7 @@ public final class EverydaySchema {
                             LOCATION,
                             "Redirects all requests with status 308. Their path and query are kept unless the URL has a path.")
                     .protective(),
-            new Flag(
-                    "URL",
-                    "Redirects all requests to URL. The request's path and query are kept unless URL has a path."
-                            + " Needs no TARGET"),
+            new Flag("URL", "Redirects all requests to URL. Needs no TARGET"),
             "/respond",
             (entry, url) ->
                     entry.putObject("respond").put("status", PERMANENT_REDIRECT).put("location", url),

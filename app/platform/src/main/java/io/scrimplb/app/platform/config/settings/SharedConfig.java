@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * @param staticBackends the endpoints of the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
- * @param lineages see {@link #lineage}
+ * @param stamps see {@link #stampMillis}
  * @param store where the documents come from
  */
 public record SharedConfig(
@@ -30,7 +30,7 @@ public record SharedConfig(
         Map<String, AdminState> members,
         List<Application> staticBackends,
         Optional<String> acmeEmail,
-        Map<String, Lineage> lineages,
+        Map<String, Long> stamps,
         Store store) {
     public static final SharedConfig EMPTY = new SharedConfig(
             SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of(), Store.EMBEDDED);
@@ -38,7 +38,7 @@ public record SharedConfig(
     public SharedConfig {
         applications = Map.copyOf(applications);
         members = Map.copyOf(members);
-        lineages = Map.copyOf(lineages);
+        stamps = Map.copyOf(stamps);
         staticBackends = List.copyOf(staticBackends);
     }
 
@@ -51,7 +51,7 @@ public record SharedConfig(
     }
 
     public SharedConfig withStore(Store other) {
-        return new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, lineages, other);
+        return new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, stamps, other);
     }
 
     /**
@@ -88,21 +88,16 @@ public record SharedConfig(
 
     /** Returns when an application's override was last written or deleted, in epoch milliseconds, or 0 if never. */
     public long overrideMillis(String application) {
-        return overrideLineage(application).stampMillis();
-    }
-
-    /** Returns the lineage of an application's override, even a deleted one, or {@link Lineage#NONE}. */
-    public Lineage overrideLineage(String application) {
-        return lineage("applications/" + application);
+        return stampMillis("applications/" + application);
     }
 
     /**
-     * Returns the lineage of a document, even a deleted one, or {@link Lineage#NONE}.
+     * Returns when a document was last written or deleted, in epoch milliseconds, or 0 if never.
      *
      * @param document its kind and name, such as {@code defaults/applications}
      */
-    public Lineage lineage(String document) {
-        return lineages.getOrDefault(document, Lineage.NONE);
+    public long stampMillis(String document) {
+        return stamps.getOrDefault(document, 0L);
     }
 
     /**

@@ -149,6 +149,15 @@ public final class SavedState {
         return parseLines(text, parser, salvage);
     }
 
+    /** Like {@link #readLines(Parser)}, for a file that has at least a line break unless it is damaged. */
+    public <T> List<T> readTable(Parser<T> parser) {
+        Optional<String> text = read(content -> content);
+        if (text.filter(String::isEmpty).isPresent()) {
+            unreadable.report(name, "it is empty");
+        }
+        return parseLines(text.orElse(""), parser, line -> Optional.empty());
+    }
+
     /** Returns whether reading this file has failed, in whole or in part. */
     public boolean isUnreadable() {
         return unreadable.isReported(name);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.platform.store.embedded;
 
-import io.scrimplb.app.platform.config.settings.Lineage;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.Revision;
@@ -62,21 +61,7 @@ record DocumentHistory(List<Revision> revisions) {
                 revisions.stream()
                         .skip(1)
                         .filter(revision -> !parents.contains(revision.id()))
-                        .toList(),
-                lineage());
-    }
-
-    /** One pass is enough, because parents are older than their children. */
-    private Lineage lineage() {
-        Set<String> ids = new HashSet<>(current().parents());
-        Set<Long> stamps = new HashSet<>();
-        for (Revision revision : revisions) {
-            if (ids.contains(revision.id())) {
-                ids.addAll(revision.parents());
-                stamps.add(revision.time().toEpochMilli());
-            }
-        }
-        return new Lineage(current().time().toEpochMilli(), Optional.of(stamps));
+                        .toList());
     }
 
     /** Returns the approximate length of the encoded revisions. */

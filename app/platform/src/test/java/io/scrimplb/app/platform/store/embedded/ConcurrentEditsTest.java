@@ -128,7 +128,6 @@ final class ConcurrentEditsTest {
         Document merged = assertAgreed("{'password':'anna:1','header':'X'}");
         assertThat(seen).noneMatch(content -> content.contains("bob"));
         assertThat(merged.lost()).isEmpty();
-        assertThat(merged.lineage().descendsFrom(removal.time().toEpochMilli())).isTrue();
     }
 
     @Test
@@ -167,7 +166,6 @@ final class ConcurrentEditsTest {
 
         Document merged = assertAgreed("{'login':'sso'}");
         assertThat(merged.lost()).containsExactly(earlier);
-        assertThat(merged.lineage().descendsFrom(earlier.time().toEpochMilli())).isFalse();
     }
 
     @Test

@@ -204,17 +204,4 @@ final class EmbeddedStoreTest {
         assertThat(file().resolveSibling("documents.jsonl.unreadable")).exists();
         assertThat(file().resolveSibling("documents.jsonl.unreadable-2")).doesNotExist();
     }
-
-    @Test
-    void aRevisionDescendsOnlyFromThoseOnWhichItWasBased() throws Exception {
-        EmbeddedStore store = start("lb-a");
-        join("lb-a");
-        long first =
-                store.save(Edits.put(BLOG, "{}", "anna", "")).revision().time().toEpochMilli();
-        store.save(Edits.put(BLOG, "{\"weight\":1}", "anna", ""));
-        store.save(Edits.put(BLOG, "{\"weight\":2}", "anna", ""));
-
-        assertThat(store.current().lineage(BLOG).descendsFrom(first)).isTrue();
-        assertThat(store.current().lineage(BLOG).descendsFrom(first - 1)).isFalse();
-    }
 }

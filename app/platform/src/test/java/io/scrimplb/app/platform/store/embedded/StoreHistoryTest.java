@@ -104,8 +104,6 @@ final class StoreHistoryTest {
 
         assertThat(agreedDocument().current()).isEqualTo(later);
         assertThat(agreedDocument().lost()).containsExactly(earlier);
-        assertThat(agreedDocument().lineage().descendsFrom(earlier.time().toEpochMilli()))
-                .isFalse();
     }
 
     @Test
