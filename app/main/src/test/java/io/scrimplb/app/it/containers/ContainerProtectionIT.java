@@ -208,6 +208,11 @@ class ContainerProtectionIT {
 
         up("shop", FIRST, RULE);
 
+        awaitStatus("/admin.php", 503);
+        awaitStatus("/", 200);
+        assertThat(status("/admin.php")).isEqualTo(503);
+
+        up("shop", FIRST, RULE, PUBLIC);
         awaitStatus("/admin.php", 200);
     }
 
