@@ -244,7 +244,7 @@ async function writesOfMove(keys) {
 test('a move puts the password into the override before it takes it out of the file', async () => {
   assert.deepEqual(await writesOfMove({ password: ANNA }), [
     ['PATCH config/applications/wiki', { password: ANNA, replace: ['password'], 'replaced-hashes': { password: 'none' } }],
-    ['POST local-applications', { password: null }],
+    ['POST local-applications', { password: null, public: null }],
     ['PATCH config/applications/wiki', { replace: null }],
   ]);
 });

@@ -99,12 +99,48 @@ class ProtectionConsoleIT {
         go("apps/diary");
         browser.awaitText(".hero", "public: true");
         browser.picture("closed-application");
-        assertThat(browser.text(".hero .tags")).doesNotContain("Public");
+        assertThat(browser.text(".hero .tags")).isEqualTo("Closed");
         browser.press("Edit");
         browser.click("[name=public]");
         browser.press("Save");
 
         awaitStatus("diary", "/", 200);
+    }
+
+    @Test
+    void aContainerThatLosesItsLabelIsClosedWithThePathBelowItUntilItIsMadePublic() throws Exception {
+        int port = machine.application();
+        engine.run(ScriptedEngine.container(
+                "shop", "127.0.0.1", port, "scrimp.domains=shop.test", "scrimp.password=" + USER));
+        engine.run(ScriptedEngine.container(
+                "cart", "127.0.0.1", machine.application(), "scrimp.domains=shop.test", "scrimp.paths=/cart"));
+        awaitStatus("shop", "/", 401);
+        engine.run(ScriptedEngine.container("shop", "127.0.0.1", port, "scrimp.domains=shop.test"));
+        awaitStatus("shop", "/", 503);
+
+        go("apps/cart");
+        browser.awaitText(".hero", "scrimp.public=true");
+        browser.picture("closed-path");
+        assertThat(browser.text(".hero .tags")).isEqualTo("Closed");
+        go("apps/shop/edit");
+        browser.click("[name=public]");
+        browser.press("Save");
+
+        awaitStatus("shop", "/", 200);
+        awaitStatus("shop", "/cart", 200);
+    }
+
+    @Test
+    void aNewDomainLeavesTheFormerOneClosed() throws Exception {
+        writeFile("photos", "password: '" + USER + "'");
+        awaitStatus("photos", "/", 401);
+
+        go("apps/photos/edit");
+        browser.type("[name=domains]", "pictures.test");
+        browser.press("Save");
+
+        awaitStatus("pictures", "/", 401);
+        assertThat(machine.request("photos", "/")).isEqualTo(503);
     }
 
     @Test

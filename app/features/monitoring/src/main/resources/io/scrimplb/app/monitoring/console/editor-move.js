@@ -3,6 +3,7 @@
 import { documentPath, filePath, read, readDefinition, readDocument, readPlaces } from './api.js';
 import { write } from './changes.js';
 import { load, plan } from './editor-plan.js';
+import { isYes } from './format.js';
 import { ACCESS_KEYS, domainsOf, isDocument, isRemote, pathsOf } from './settings.js';
 import { titleOf } from './titles.js';
 
@@ -82,6 +83,8 @@ async function sharingSteps({ values, document, file }) {
   // Its entries must not count as copies, which would disappear with the definition's.
   const hashes = Object.fromEntries(replace.map(key => [key, 'none']));
   const comment = 'settings prepared for a move';
+  // The load balancer would otherwise write public: true into a file that loses its last protection.
+  const fileSettings = isYes(file?.keys?.public) ? emptied : { ...emptied, public: null };
   const body = { ...Object.fromEntries(settings), replace, 'replaced-hashes': hashes };
   return [
     { document: override, body, revision, comment },
@@ -90,7 +93,7 @@ async function sharingSteps({ values, document, file }) {
       : {
           method: 'POST',
           path: 'local-applications',
-          body: { application: name, settings: emptied, revision: file?.revision },
+          body: { application: name, settings: fileSettings, revision: file?.revision },
           comment,
         },
     { document: override, body: { replace: null }, comment },

@@ -87,7 +87,8 @@ export async function load(name, session) {
   const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
   const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
   const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
-  const keys = inFile ? file?.keys : { ...document.content, ...access?.['in-force'], public: access?.public };
+  const inForce = access && { ...access['in-force'], public: access.public };
+  const keys = inFile ? file?.keys : { ...document.content, ...inForce };
   const location = document.content?.redirect ?? route.location ?? '';
   return {
     machines,

@@ -149,8 +149,17 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
     </div>`;
 }
 
+/** @param {Api.Application} application */
+const isClosed = ({ problems = [], domains, ports = [] }) =>
+  problems.some(
+    ({ code }) =>
+      code.startsWith('inherited-protection-') || (code === 'route-protected' && !domains.length && !ports.length),
+  );
+
 /** @param {ApplicationProps} props */
-export function Protection({ application: { protection = [], partly = [] } }) {
+export function Protection({ application }) {
+  const { protection = [], partly = [] } = application;
+  if (isClosed(application)) return html`<div class="tags"><span class="tag">Closed</span></div>`;
   const isPublic = protection.every(kind => kind === 'rate-limit' || kind === 'deny' || partly.includes(kind));
   return html`<div class="tags">${isPublic && html`<span class="dim">Public</span>`}${protection.map(
     kind => html`

@@ -111,6 +111,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     patch:
       summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field, and ends the protection that it gave
+      description: "Sending `public: true` also ends protection that the application has lost earlier."
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}

@@ -41,7 +41,7 @@ paths:
               required: [application]
               properties:
                 application: {type: string, description: "The application in the syntax of --app. For an existing application, the name is enough"}
-                settings: {type: object, description: "Additional keys of the application. Each replaces the current value, and null removes it. Null for `password`, `login`, `allow` or `filters`, and any `protected-paths`, end the protection that they remove. If no protection is left and none is inherited, `public: true` is written"}
+                settings: {type: object, description: "Additional keys of the application. Each replaces the current value, and null removes it. Null for `password`, `login`, `allow` or `filters`, and any `protected-paths`, end the protection that they remove. If no protection is left and none is inherited, `public: true` is written, unless you name that key. Sending `public: true` also ends protection that was lost earlier"}
                 revision: {type: string, description: The change fails with 412 unless the file still has this revision}
             example: {application: "wiki=8082,example.com/wiki"}
       responses:
