@@ -82,8 +82,11 @@ class MovingSitesIT {
 
         despiteStranger(() -> {
             move("home", "home");
+            browser.awaitText("#command", "java -jar");
             inspect("move-command");
-            assertThat(browser.text("#command")).doesNotContain("anna").matches("[ -~]+");
+            assertThat(browser.text("#command"))
+                    .doesNotContain("anna", "public")
+                    .matches("[ -~]+");
             paste("#command", "home");
             browser.awaitText("#paste", "has moved to home");
             assertServedOnlyBy("home");

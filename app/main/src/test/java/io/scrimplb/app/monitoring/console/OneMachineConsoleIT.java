@@ -102,7 +102,7 @@ class OneMachineConsoleIT {
 
             Files.delete(old);
             Files.writeString(applications.resolve("journal.yaml"), open);
-            browser.awaitText("#closed-routes", "an allow list (192.0.2.0/24) from the application file " + old);
+            browser.awaitText("#closed-routes", "an allow list (192.0.2.0/24)");
             browser.press("Reopen without this protection…");
             browser.awaitText("dialog[open]", "becomes public");
             browser.press("Reopen");

@@ -151,10 +151,12 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
 
 /** @param {Api.Application} application */
 const isClosed = ({ problems = [], domains, ports = [] }) =>
-  problems.some(
-    ({ code }) =>
-      code.startsWith('inherited-protection-') || (code === 'route-protected' && !domains.length && !ports.length),
-  );
+  problems
+    .flatMap(problem => [problem, ...(problem.causes ?? [])])
+    .some(
+      ({ code }) =>
+        code.startsWith('inherited-protection-') || (code === 'route-protected' && !domains.length && !ports.length),
+    );
 
 /** @param {ApplicationProps} props */
 export function Protection({ application }) {
