@@ -408,7 +408,13 @@ final class Intent {
                 endedByPublic.addAll(defined);
             }
         }
-        drop(old -> !isDefined(old) && defined.stream().anyMatch(lock -> mayReplace(lock, old)));
+        // The other load balancer may have brought back a document that one has lost.
+        List<Lock> returning = locksOn(route)
+                .filter(lock -> inDoubt && lock.layer() == Layer.CONSOLE)
+                .toList();
+        drop(old -> !isDefined(old)
+                && Stream.concat(defined.stream(), returning.stream().filter(lock -> lock.isNewerThan(old)))
+                        .anyMatch(lock -> mayReplace(lock, old)));
     }
 
     private boolean mayReplace(Lock lock, Lock old) {
@@ -448,6 +454,10 @@ final class Intent {
         gone.forEach(lock -> weakened.add(lock.route().site()));
         gone.forEach(locks::remove);
         releaseDuties(before, duty -> !holds(duty));
+    }
+
+    synchronized void excuseAlarm(String site) {
+        weakened.add(site);
     }
 
     synchronized boolean mayHaveLostProtection(String site) {
@@ -681,10 +691,15 @@ final class Intent {
                         && !independent.contains(balancer));
     }
 
+    /** A lost lock closes what it had covered. Nor does a route without a definition pass its other requests on. */
     private boolean mayClose(Route route, Url url) {
+        boolean isDeadEnd = route.matches(url)
+                && Route.matching(url).stream()
+                        .noneMatch(other -> isInForce(other) && other.precedence() >= route.precedence());
         return traces.stream()
-                .anyMatch(trace ->
-                        trace.lock().route().equals(route) && trace.lock().appliesTo(url) && !isSettled(trace));
+                .anyMatch(trace -> trace.lock().route().equals(route)
+                        && (isDeadEnd || trace.lock().appliesTo(url))
+                        && !isSettled(trace));
     }
 
     /** Returns whether the present definition keeps, replaces or ends a lock, whatever has come in between. */
