@@ -293,7 +293,8 @@ final class Installation implements AutoCloseable {
             return false;
         }
         calm();
-        if (route.pages().stream().anyMatch(url -> intent.mayRefuse("lb1", url, present))) {
+        if (!containers.isRunning(route.site() + route.site())
+                || route.pages().stream().anyMatch(url -> intent.mayRefuse("lb1", url, present))) {
             return false;
         }
         Lock lock = present.lock().get();
@@ -846,6 +847,16 @@ final class Installation implements AutoCloseable {
         halt("lb1", true);
         intent.doubt();
         intent.releaseDuties(duty -> made.reducedSites().contains(duty.url().site()));
+        for (Definition older : made.definitions()) {
+            // Until the operator has repeated a later change, a document may inherit less than it does now.
+            boolean inheritsLess = older.saysPublic() || older.lock().isPresent();
+            if (inheritsLess
+                    && !older.route().isTop()
+                    && made.changedDocuments().contains(older.source())) {
+                intent.releaseDuties(duty ->
+                        older.route().matches(duty.url().page()) && !intent.isOwnKey(older.route(), duty.key()));
+            }
+        }
         if (!sameDisk) {
             members.wipe("lb1");
             intent.copyDuties("backup", "lb1");

@@ -280,10 +280,11 @@ final class Intent {
 
     /** Gives up lost filters for all applications, and at one load balancer those of the other one's file. */
     synchronized void reopenDefaults(String balancer) {
-        List.of(fileOf(balancer), SHARED_DEFAULTS).stream()
-                .filter(lost::contains)
-                .forEach(this::unset);
-        endLeftovers(Route.EVERYWHERE, lock -> !settings.containsValue(lock));
+        if (lost.contains(fileOf(balancer))) {
+            unset(fileOf(balancer));
+        }
+        endLeftovers(
+                Route.EVERYWHERE, lock -> !setting(fileOf(peerOf(balancer))).equals(Optional.of(lock)));
         if (settings.containsKey(fileOf(peerOf(balancer)))) {
             excused.add(balancer);
         }
@@ -420,7 +421,7 @@ final class Intent {
     private boolean mayReplace(Lock lock, Lock old) {
         Route route = lock.route();
         if (unguarded.contains(route.site()) && lock.leavesNothingOut()) {
-            return old.route().matches(route.home());
+            return old.route().site().equals(route.site());
         }
         if (!lock.hasKindOf(old)) {
             return false;
@@ -557,6 +558,10 @@ final class Intent {
                 .filter(route -> definitions.containsKey(route)
                         || locksOn(route).findAny().isPresent())
                 .toList();
+    }
+
+    synchronized boolean isOwnKey(Route route, Key key) {
+        return locksOn(route).anyMatch(lock -> lock.key().equals(key));
     }
 
     /** Returns whether present definitions give a route the protection of another one. */

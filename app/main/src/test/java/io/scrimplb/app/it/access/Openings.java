@@ -60,7 +60,11 @@ final class Openings {
         Map<Url, Refusal> known = refusals.computeIfAbsent(balancer, first -> new HashMap<>());
         Route route = intent.definitionFor(url).map(Definition::route).orElse(null);
         long events = losses.stream().filter(loss -> names(loss, url)).count();
-        if (route != null && (status == 401 || status == 403)) {
+        // The lock of a path also covers that path on the wildcard's hosts, which have no guard for it.
+        boolean isBorrowed = !url.equals(url.onWww())
+                && intent.urls().contains(url.onWww())
+                && url.path().startsWith("/admin/");
+        if (route != null && !isBorrowed && (status == 401 || status == 403)) {
             known.put(url, new Refusal(route, events));
         } else if (route != null && status == 200) {
             Refusal last = known.remove(url);

@@ -180,7 +180,9 @@ final class CommandedBalancer implements AutoCloseable {
 
     private String run(boolean succeeds, String... line) {
         Outcome outcome = run(line);
-        assertThat(outcome.code() == 0).as("%s%s", outcome.output(), outcome.errors()).isEqualTo(succeeds);
+        assertThat(outcome.code() == 0)
+                .as("%s%s", outcome.output(), outcome.errors())
+                .isEqualTo(succeeds);
         return succeeds ? outcome.output() : outcome.errors();
     }
 

@@ -206,7 +206,8 @@ class InheritedProtectionTest {
         assertThat(balancer.command("show", "api"))
                 .containsPattern("inherited .*wiki")
                 .doesNotContain(OperatedSites.HASH);
-        assertThat(balancer.run("explain", "http://a.test:" + balancer.port() + "/api").output())
+        assertThat(balancer.run("explain", "http://a.test:" + balancer.port() + "/api")
+                        .output())
                 .contains("inherit", "wiki");
         JsonNode access = Json.parse(sites.call("GET", "effective-config/api/access", ""));
         assertThat(access.at("/inherited/0/kind").asText()).isEqualTo("identity");

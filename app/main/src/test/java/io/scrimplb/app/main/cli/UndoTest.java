@@ -122,7 +122,9 @@ class UndoTest {
         set(PASSWORD);
         assertThat(lastMessage()).isEqualTo("changed by admin: password added");
         set("{\"password\": null, \"header\": \"X-Key: secret\"}");
-        assertThat(lastMessage()).isEqualTo("changed by admin: headers added; password removed" + (place == Place.FILE ? "; public added" : ""));
+        assertThat(lastMessage())
+                .isEqualTo("changed by admin: headers added; password removed"
+                        + (place == Place.FILE ? "; public added" : ""));
         balancer.command("remove", "site");
         assertThat(lastMessage()).isEqualTo("removed by a command on the load balancer");
 
