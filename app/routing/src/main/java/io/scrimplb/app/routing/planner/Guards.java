@@ -274,9 +274,15 @@ final class Guards {
                 || (first.onlyRedirects() && loss(first, route).isPresent())) {
             return;
         }
-        // Only a present definition says that its filters still hold after the route has been reopened.
-        Offer offer = offer(first, route)
-                .withOnly(offered -> first.isPresent() || offered.timeMillis() > guard.reopenedMillis());
+        Offer offer = offer(first, route);
+        List<Protection> current = offer.protections().stream()
+                .filter(offered -> first.isPresent() || offered.timeMillis() >= guard.reopenedMillis())
+                .toList();
+        if (current.size() < offer.protections().size()) {
+            // Only a present definition says that its filters still hold after the route has been reopened.
+            store.put(guard.with(current));
+            return;
+        }
         boolean othersSayPublic = definitions.getOrDefault(route, List.of()).stream()
                 .anyMatch(other -> other.offer().publicMillis().isPresent()
                         && !first.definition().succeeds(other.definition()));

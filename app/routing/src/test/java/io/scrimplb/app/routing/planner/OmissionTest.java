@@ -185,6 +185,18 @@ class OmissionTest {
     }
 
     @Test
+    void anOlderFileThatIsServedAfterAReopeningStaysGuardedWhenItsMachineLeaves() {
+        save(ANN);
+        save();
+        cluster.reopen("lb", "a.test");
+        assertThat(save(BOB)).isEqualTo("wiki bob");
+        cluster.leave("one");
+        cluster.registry.plan();
+
+        assertThat(save()).isEqualTo("503");
+    }
+
+    @Test
     void aRedirectMayHaveAGuardedRouteButEndsNothing() {
         save(ANN);
 
