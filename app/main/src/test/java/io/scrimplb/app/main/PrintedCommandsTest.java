@@ -80,7 +80,7 @@ final class PrintedCommandsTest {
             }
         }
 
-        assertThat(shell(script)).isEqualTo(expected).contains("route-protected", "container-paused");
+        assertThat(shell(script)).isEqualTo(expected).contains("protection-differs", "container-paused");
     }
 
     private static String render(String template, String value) {

@@ -64,7 +64,7 @@ class PasswordsInTwoPlacesTest {
         announce(ANNA);
         put(OVERRIDE, BOB + ", 'replace': ['password']");
 
-        assertThat(put(OVERRIDE, "'replace': ['password']").body()).contains("remove its protection from its labels");
+        assertThat(put(OVERRIDE, "'replace': ['password']").body()).contains("scrimp.public=true in its labels");
         assertThat(balancer.status("anna:wrong")).isEqualTo(401);
 
         announce("'compress': true");
