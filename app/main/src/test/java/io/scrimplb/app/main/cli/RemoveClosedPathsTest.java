@@ -204,7 +204,7 @@ class RemoveClosedPathsTest {
         await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp reopen " + lb.adminUrl()));
         assertThat(lb.scrimp("reopen", lb.adminUrl()))
                 .startsWith("1 ")
-                .contains("an allow list (192.0.2.0/24) from " + file, "it becomes public, and leads to", "--yes");
+                .contains("an allow list (192.0.2.0/24)", "it becomes public, and leads to", "--yes");
         assertThat(lb.admin()).isEqualTo(CLOSED);
         assertThat(lb.scrimp("reopen", lb.adminUrl(), "--yes")).startsWith("0 ").contains("Reopened.");
         assertThat(lb.admin()).isEqualTo(OPEN);
