@@ -472,6 +472,10 @@ class TraefikLabelsIT {
 
         settings.putObject("entrypoints").putArray("websecure");
         restart(balancer);
+        await("https://later.test/", "later got");
+        assertThat(curl("https://vault.test/")).startsWith("HTTP/1.1 503");
+
+        assertThat(command("reopen", "vault.test", "--yes").awaitExit()).isZero();
         await("https://vault.test/", "vault got");
     }
 
