@@ -144,6 +144,13 @@ class ProtectionIT {
                 + "delete a /admin; calm; damage-guards a one; calm; damage-guards a both; recover");
     }
 
+    @Test
+    @Tag(Part.SLOW)
+    void anHeirWithoutAnEndpointHidesNoRuleFromARewrite() throws Exception {
+        assertProtectionHolds("move c backend; define c / host paths; define c /v1 dotted open;"
+                + "define c /admin dotted open; calm; define c /admin file open");
+    }
+
     private void assertProtectionHolds(String sequence) throws Exception {
         assertThat(violation(Step.parse(sequence), true)).isEmpty();
     }
