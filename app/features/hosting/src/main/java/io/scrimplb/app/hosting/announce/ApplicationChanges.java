@@ -58,6 +58,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -249,8 +250,8 @@ public final class ApplicationChanges implements MembershipEvents {
     private volatile BiConsumer<List<Application>, List<Application>> editListener = (before, after) -> {};
     private long lastNumber;
 
-    /** The name of the load balancer that got the last inquiry. */
-    private String lastAsked = "";
+    /** The names of the load balancers that got the last inquiry. Any of them may have answered. */
+    private final Set<String> lastAsked = new TreeSet<>();
 
     ApplicationChanges(
             ApplicationFiles files,
@@ -758,7 +759,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     String.valueOf(e.getMessage()).contains(SettingsSchema.PUBLIC.name() + ": unknown");
             throw isEarlierBuild
                     ? new RefusedException(RegistryProblem.ADD_NEEDS_UPGRADE
-                            .of(arg("balancer", lastAsked))
+                            .of(arg("balancer", String.join(" or ", lastAsked)))
                             .details())
                     : e;
         }
@@ -823,7 +824,10 @@ public final class ApplicationChanges implements MembershipEvents {
             List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : view.loadBalancers();
             if (!asked.isEmpty()) {
                 Member balancer = asked.get(round % asked.size());
-                lastAsked = balancer.name();
+                if (round == 1) {
+                    lastAsked.clear();
+                }
+                lastAsked.add(balancer.name());
                 joined.inquire(balancer.id(), inquiry);
             }
         });
