@@ -74,7 +74,7 @@ public final class AnnouncementCodec {
             TunnelMode tunnel,
             String program,
             Optional<Launcher> launcher,
-            boolean knowsPublic,
+            @JsonInclude(NON_DEFAULT) boolean knowsPublic,
             int oversized) {}
 
     /** A definition, and what the sender knows about its endpoint. */
