@@ -93,8 +93,8 @@ final class RegistryFiltersTest {
         cluster.leave("a");
         assertThat(served()).isEqualTo("[a] AllowSpec");
 
-        cluster.nextRun("a", vault(DENY));
-        assertThat(served()).isEqualTo("[a] DenySpec");
+        cluster.nextRun("a", TestCluster.later(vault(Definitions.OTHER_ALLOW)));
+        assertThat(served()).isEqualTo("[a] AllowSpec");
 
         cluster.decide("applications", "vault", ALLOW);
         assertThat(cluster.membersAt(HOST)).containsExactly("a");
