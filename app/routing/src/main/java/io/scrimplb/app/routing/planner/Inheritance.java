@@ -352,6 +352,7 @@ final class Inheritance {
             List<String> hosts = routes.routesOf(site.name()).stream()
                     .map(route -> new Route(route.kind(), route.port(), route.host(), path.path()))
                     .filter(route -> reaches(route, site))
+                    .filter(route -> owner.isPresent() || !isReopenedSince(route, path))
                     .filter(route -> owner.stream()
                             .allMatch(other -> other.first().source().allows(route)))
                     .map(Route::host)
@@ -414,6 +415,11 @@ final class Inheritance {
 
     private static boolean hasAnotherServer(MergedApplication site, MergedApplication path) {
         return site.hasEndpoints() && path.hasEndpoints() && !site.sharesServerWith(path.members());
+    }
+
+    /** Reopening a path on one domain opens it there, although it is still closed on another. */
+    private boolean isReopenedSince(Route route, Route closed) {
+        return guards.of(route).reopenedMillis() > guards.of(closed).latestMillis();
     }
 
     /** Returns whether a site gets the requests of a route. If a guarded route only redirects, it gets their other spellings. */

@@ -254,6 +254,10 @@ class InheritanceTest {
         run(file("site", "b.test/", OPEN, 2), file("admin", "b.test/admin", keys(password("root")), 2));
         assertThat(at("b.test/admin")).isEqualTo("admin root");
         assertThat(cluster.problems()).isEmpty();
+
+        run(file("site", "b.test/", OPEN, 2));
+        cluster.reopen("lb", "b.test/admin");
+        assertThat(at("b.test/admin")).isEqualTo("site");
     }
 
     @Test
