@@ -142,12 +142,23 @@ class MachineAddressIT {
     }
 
     @Test
+    void aSharedApplicationMovesWithoutItsProtectionIfTheCommandSaysPublic() throws Exception {
+        share("127.0.0.1");
+
+        assertThat(change("blog=web:" + port, "{\"allow\": null, \"public\": true}")
+                        .statusCode())
+                .isEqualTo(200);
+
+        assertThat(status()).isEqualTo(200);
+    }
+
+    @Test
     void aSharedApplicationMovesToThisMachineOnlyWithANewTargetAndItsProtection() throws Exception {
         share("127.0.0.1");
         assertThat(change("blog", "{\"compress\": true}").statusCode()).isEqualTo(200);
         assertThat(file).doesNotExist();
 
-        assertThat(change("blog=web:" + port, "{\"allow\": null}").body()).contains("target first");
+        assertThat(change("blog=web:" + port, "{\"allow\": null}").body()).contains("add --public to your command");
         assertThat(file).doesNotExist();
         assertThat(status()).isEqualTo(403);
 

@@ -44,7 +44,7 @@ class ProtectedFilesIT {
             [ {'name': 'assets', 'domains': 'assets.test', SITE, 'filters': [{'unless': {'paths': '/assets'}, AUTH}]},
               {'name': 'index', 'domains': 'index.test', SITE, 'filters': [{'when': {'exact-paths': '/admin/index.php'}, AUTH}]},
               {'name': 'closed', 'domains': 'two.test', SITE, 'filters': [{AUTH}]},
-              {'name': 'open', 'domains': 'two.test', 'paths': '/assets', SITE},
+              {'name': 'open', 'domains': 'two.test', 'paths': '/assets', 'public': true, SITE},
               {'name': 'v1', 'domains': 'index.test', 'paths': '/v1', SITE, 'filters': [{AUTH}, {'rewrite': {'path': '/'}}]},
               {'name': 'cors', 'domains': 'cors.test', SITE,
                'filters': [{'unless': [{'methods': ['OPTIONS'], 'headers': {'Access-Control-Request-Method': '*'}}], AUTH}]} ]

@@ -25,6 +25,7 @@ import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
+import io.scrimplb.proxy.filter.ClosedFilter;
 import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -155,10 +156,14 @@ public final class LossReports implements Feature, PlacementAnswers.Reopenings {
         Map<String, Long> before = denyLists;
         denyLists = new HashMap<>();
         for (UpstreamSpec upstream : plan.spec().upstreams()) {
-            long lists = upstream.filters().stream()
-                    .filter(filter -> filter.unconditional() instanceof DenySpec)
-                    .count();
-            if (lists < before.getOrDefault(upstream.name(), 0L)) {
+            long had = before.getOrDefault(upstream.name(), 0L);
+            boolean isClosed = upstream.filters().stream().anyMatch(ClosedFilter.class::isInstance);
+            long lists = isClosed
+                    ? had
+                    : upstream.filters().stream()
+                            .filter(filter -> filter.unconditional() instanceof DenySpec)
+                            .count();
+            if (lists < had) {
                 log.warn("{} lost a deny list, so the clients on it can get in.", upstream.name());
             }
             if (lists > 0) {

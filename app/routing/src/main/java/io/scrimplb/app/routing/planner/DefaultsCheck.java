@@ -159,7 +159,7 @@ public final class DefaultsCheck {
                 own.id(),
                 own.machine(),
                 hashes,
-                gainsKind(places) ? stamp : own.stampMillis(),
+                hasGained(places) ? stamp : own.stampMillis(),
                 places,
                 proxies,
                 stamp,
@@ -168,12 +168,11 @@ public final class DefaultsCheck {
                 own.endings());
     }
 
-    /** Returns whether the file or the environment restricts some requests with a kind that they did not have. */
-    private boolean gainsKind(List<Place> places) {
+    /** Returns whether the file or the environment has a restriction that is not recorded. */
+    private boolean hasGained(List<Place> places) {
         List<Restriction> known = localRestrictions(own.places());
         return localRestrictions(places).stream()
-                .anyMatch(next -> known.stream()
-                        .noneMatch(had -> had.hash().equals(next.hash()) || had.covers(next, Route.EVERYWHERE)));
+                .anyMatch(next -> known.stream().noneMatch(had -> had.hash().equals(next.hash())));
     }
 
     private static List<Restriction> localRestrictions(List<Place> places) {
@@ -352,7 +351,7 @@ public final class DefaultsCheck {
                         own.id(),
                         own.machine(),
                         localHashes,
-                        gainsKind(presentPlaces()) ? stamp : own.stampMillis(),
+                        hasGained(presentPlaces()) ? stamp : own.stampMillis(),
                         presentPlaces(),
                         presentProxies(),
                         stamp,

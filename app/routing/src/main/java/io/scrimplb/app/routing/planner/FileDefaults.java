@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * @param id identifies the load balancer and its disk
  * @param machine the name of the load balancer
  * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
- * @param stampMillis when the file or the environment last gained a kind of restriction; 0 if never
+ * @param stampMillis when the file or the environment last gained a restriction; 0 if never
  * @param places the filters by source, including the shared configuration
  * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed

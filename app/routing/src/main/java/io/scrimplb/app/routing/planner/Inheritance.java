@@ -147,6 +147,9 @@ final class Inheritance {
             rules.addAll(lost(guard));
         }
         if (application == null) {
+            // A definition that is held back may have gained a filter of another kind.
+            Stream.ofNullable(routes.heldBack().get(route))
+                    .forEach(waiting -> rules.addAll(AccessRule.of(waiting, policy)));
             rules.addAll(fromAbove(route));
         } else {
             rules.addAll(withPaths(application));

@@ -328,7 +328,7 @@ class DefaultsCheckTest {
 
         own = check().reopening(List.of(), NOW).orElseThrow().entry();
 
-        assertThat(servesWithFile("a", OTHER_ALLOW, 3)).isTrue();
+        assertThat(serves()).isTrue();
         assertThat(new DefaultsCheck(first, List.of(own), firstFile, shared, proxies).missing())
                 .isEmpty();
     }

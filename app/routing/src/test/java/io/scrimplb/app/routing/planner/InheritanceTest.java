@@ -275,6 +275,15 @@ class InheritanceTest {
     }
 
     @Test
+    void aPathInheritsTheNewFiltersOfASiteThatIsHeldBack() {
+        run(file("site", "a.test/", keys(password("anna")), 1), ADMIN);
+
+        run(file("site", "a.test/", keys(LAN), 2), ADMIN);
+
+        assertThat(List.of(at("a.test/"), at("a.test/admin"))).containsExactly("503", "admin 10.0.0.0/8 root");
+    }
+
+    @Test
     void aPathDoesNotOpenWhenTheSiteGoesAwayUntilItSaysPublic() {
         run(SITE, api());
 
