@@ -559,12 +559,12 @@ class TreeIT {
                 leaf,
                 "two-open",
                 program.port(),
-                "\"paths\": \"/open\", \"filters\": [{\"when\": {\"paths\": \"/open/x\"}, \"rewrite\": {\"path\": \"/admin\"}}]");
+                "\"public\": true, \"paths\": \"/open\",  \"filters\": [{\"when\": {\"paths\": \"/open/x\"}, \"rewrite\": {\"path\": \"/admin\"}}]");
         announce(
                 leaf,
                 "two-other",
                 named("other"),
-                "\"paths\": \"/other\", \"filters\": [{\"rewrite\": {\"path\": \"/\"}}]");
+                "\"public\": true, \"paths\": \"/other\",  \"filters\": [{\"rewrite\": {\"path\": \"/\"}}]");
 
         announce(
                 leaf,

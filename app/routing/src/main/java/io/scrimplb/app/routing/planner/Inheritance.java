@@ -593,12 +593,11 @@ final class Inheritance {
                 .map(route -> new Route(route.kind(), route.port(), route.host(), guarded.path()))
                 .anyMatch(route -> !routes.unserved().containsKey(route))) {
             closedHeirs.computeIfAbsent(guarded, first -> new TreeSet<>()).add(site.name());
-            findings.add(
-                    site,
-                    RegistryProblem.PATH_CLOSED_ON_ALL_DOMAINS.of(
-                            arg("path", guarded.path()),
-                            arg("holder", rule.owner()),
-                            arg("url", policy.claims().tls().url(guarded))));
+            findings.add(RegistryProblem.PATH_CLOSED_ON_ALL_DOMAINS.about(
+                    rule.owner(),
+                    arg("path", guarded.path()),
+                    arg("site", site.name()),
+                    arg("url", policy.claims().tls().url(guarded))));
         }
     }
 }

@@ -230,9 +230,9 @@ public enum RegistryProblem implements ProblemCode {
             "Give {name} protection of its own for them, or attach it to that child. To serve it without, {key}.")),
     PATH_CLOSED_ON_ALL_DOMAINS(warning(
             Subject.APPLICATION,
-            "Some requests for {name} get 503",
-            "The protected route {url} of {holder} is closed, and so is {path} on all domains of {name}.",
-            "Define {holder} again, or run 'scrimp reopen {url}' to open the path.")),
+            "Some requests for {site} get 503",
+            "The protected route {url} of {name} is closed, and so is {path} on all domains of {site}.",
+            "Define {name} again, or run 'scrimp reopen {url}' to open the path.")),
     UDP_PORT_MAY_AMPLIFY(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",
