@@ -63,8 +63,8 @@ public final class FleetModule implements FeatureModule {
         LoadBalancerConfig settings = balancer.settings();
         StoreConfig store = settings.section(StoreConfig.class).orElseThrow();
         if (store.type() == StoreConfig.Type.POSTGRESQL) {
-            balancer.setStore(
-                    new PostgresStore(store, balancer.state(), balancer.config(), balancer.peers(), balancer.roster()));
+            balancer.setStore(new PostgresStore(
+                    store, balancer.state(), balancer.config().rules(), balancer.peers(), balancer.roster()));
         }
         settings.section(ParentsConfig.class).ifPresent(parents -> addParents(balancer, parents));
         DnsFeature dns = addDns(balancer);

@@ -91,9 +91,14 @@ public final class HostingModule implements FeatureModule {
         hosted.features().forEach(feature -> balancer.add(FeatureGroup.OWN_APPLICATIONS, feature));
         balancer.add(FeatureGroup.OWN_APPLICATIONS, own);
         balancer.add(Feature.onOpen(context -> {
-            var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
-            var history =
-                    new LastChanges(hosted.changes(), documents, balancer.store(), balancer.config(), balancer.files());
+            var documents =
+                    new ApplicationDocuments(balancer.store(), balancer.config().rules(), hosted.changes());
+            var history = new LastChanges(
+                    hosted.changes(),
+                    documents,
+                    balancer.store(),
+                    balancer.config().rules(),
+                    balancer.files());
             own.setHistory(history);
             Supplier<ApplicationDefaults> defaults =
                     () -> balancer.settings().defaults().with(balancer.config().shared());

@@ -74,7 +74,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 balancer.directories(),
                 balancer.metrics());
         balancer.proxy().addLocalEndpoints(hosted.local());
-        hosted.changes().onEdit(balancer.config()::announceEdit);
+        hosted.changes().onEdit(balancer.config().rules()::announceEdit);
     }
 
     HostedApplications hosted() {

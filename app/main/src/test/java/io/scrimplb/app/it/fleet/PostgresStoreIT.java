@@ -24,7 +24,7 @@ import io.scrimplb.app.platform.store.Edits;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.roles.balancer.ActiveConfig;
+import io.scrimplb.app.roles.balancer.DocumentRules;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -205,7 +205,8 @@ class PostgresStoreIT {
         }
         try (Connection connection = open("scrimp");
                 EmbeddedFiles files = files("refused")) {
-            assertThatThrownBy(() -> StoreMaintenance.toEmbedded(connection, files, ActiveConfig.rules()))
+            assertThatThrownBy(
+                            () -> StoreMaintenance.toEmbedded(connection, files, DocumentRules.withoutLoadBalancer()))
                     .hasMessageContaining("is not valid");
         }
 
@@ -259,29 +260,29 @@ class PostgresStoreIT {
     private void historyMovesBackAndForth() throws Exception {
         try (Connection owner = open("scrimp_owner")) {
             try (EmbeddedFiles files = files("moved")) {
-                StoreMaintenance.toEmbedded(owner, files, ActiveConfig.rules());
+                StoreMaintenance.toEmbedded(owner, files, DocumentRules.withoutLoadBalancer());
             }
             try (EmbeddedFiles files = files("moved")) {
                 assertThat(files.revisions(BLOG)).containsExactlyInAnyOrderElementsOf(store.history(BLOG));
                 assertThat(files.current().content(OLD)).contains(VALID);
                 assertThat(files.current().documents().get(OLD).lost()).isEmpty();
-                assertThat(StoreMaintenance.toDatabase(files, owner, ActiveConfig.rules())
+                assertThat(StoreMaintenance.toDatabase(files, owner, DocumentRules.withoutLoadBalancer())
                                 .revisions())
                         .isZero();
 
                 Revision later = change(files, "{\"max-in-flight\":6}");
-                assertThat(StoreMaintenance.toDatabase(files, owner, ActiveConfig.rules())
+                assertThat(StoreMaintenance.toDatabase(files, owner, DocumentRules.withoutLoadBalancer())
                                 .revisions())
                         .isOne();
                 Waiting.until("it arrives", () -> store.history(BLOG).get(0).equals(later));
 
                 change(files, "{\"max-in-flight\":7}");
                 store.save(Edits.put(BLOG, "{\"max-in-flight\":8}", "bob", ""));
-                assertThatThrownBy(() -> StoreMaintenance.toDatabase(files, owner, ActiveConfig.rules()))
+                assertThatThrownBy(() -> StoreMaintenance.toDatabase(files, owner, DocumentRules.withoutLoadBalancer()))
                         .hasMessageContaining("changed both here and in the database");
 
                 change(files, "{\"max-in-flight\":-1}");
-                assertThatThrownBy(() -> StoreMaintenance.toDatabase(files, owner, ActiveConfig.rules()))
+                assertThatThrownBy(() -> StoreMaintenance.toDatabase(files, owner, DocumentRules.withoutLoadBalancer()))
                         .hasMessageContaining("max-in-flight");
             }
         }
@@ -290,23 +291,25 @@ class PostgresStoreIT {
     private void pruningKeepsWhatIsInForce() throws Exception {
         try (Connection owner = open("scrimp_owner");
                 EmbeddedFiles files = files("before pruning")) {
-            StoreMaintenance.toEmbedded(owner, files, ActiveConfig.rules());
+            StoreMaintenance.toEmbedded(owner, files, DocumentRules.withoutLoadBalancer());
             for (int value = 10; value < 13; value++) {
                 store.save(Edits.put(BLOG, "{\"max-in-flight\":" + value + "}", "bob", ""));
             }
             database.psql("alice", "UPDATE scrimp.documents SET content = '{\"address\": 7}' WHERE name = 'old'");
-            assertThat(StoreMaintenance.prune(owner, ActiveConfig.rules(), 1)).isZero();
+            assertThat(StoreMaintenance.prune(owner, DocumentRules.withoutLoadBalancer(), 1))
+                    .isZero();
 
             database.psql(
                     "scrimp_owner",
                     "UPDATE scrimp.changes SET changed_at = changed_at - interval '2 days'"
                             + " WHERE name = 'old' OR content = '{\"max-in-flight\":11}'");
-            assertThat(StoreMaintenance.prune(owner, ActiveConfig.rules(), 1)).isPositive();
+            assertThat(StoreMaintenance.prune(owner, DocumentRules.withoutLoadBalancer(), 1))
+                    .isPositive();
             assertThat(store.history(BLOG))
                     .as("what was current a day ago, and all after it")
                     .map(revision -> revision.content().orElseThrow())
                     .containsExactly("{\"max-in-flight\":12}", "{\"max-in-flight\":11}");
-            StoreMaintenance.prune(owner, ActiveConfig.rules(), 0);
+            StoreMaintenance.prune(owner, DocumentRules.withoutLoadBalancer(), 0);
             assertThat(store.history(BLOG)).hasSize(1);
             try (PostgresStore fresh = start("after pruning")) {
                 Waiting.until("it has read", () -> fresh.current().content(BLOG).isPresent());
@@ -314,7 +317,7 @@ class PostgresStoreIT {
             }
 
             store.save(Edits.put(OLD, VALID, "bob", ""));
-            StoreMaintenance.toEmbedded(owner, files, ActiveConfig.rules());
+            StoreMaintenance.toEmbedded(owner, files, DocumentRules.withoutLoadBalancer());
             assertThat(files.current().content(BLOG)).contains("{\"max-in-flight\":12}");
         }
     }
@@ -387,7 +390,11 @@ class PostgresStoreIT {
                 StoreConfig.Type.POSTGRESQL, Optional.of(login("scrimp")), Duration.ofHours(1), Duration.ofHours(1));
         Peers peers = new Peers();
         PostgresStore started = rig.closing(new PostgresStore(
-                config, new StateDirectory(directory.resolve(name)), ActiveConfig.rules(), peers, Rosters.of(peers)));
+                config,
+                new StateDirectory(directory.resolve(name)),
+                DocumentRules.withoutLoadBalancer(),
+                peers,
+                Rosters.of(peers)));
         assertThatNoException().isThrownBy(() -> started.open(new FeatureContext()));
         started.start();
         return started;

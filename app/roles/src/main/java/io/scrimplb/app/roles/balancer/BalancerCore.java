@@ -200,8 +200,9 @@ public final class BalancerCore {
                 local,
                 new LocalAddresses(files),
                 () -> cluster.ownAddresses(admin.address()));
-        config.onEdit((before, after) -> control.execute(
-                () -> losses.editing(before, after, control.status().registry().definitions())));
+        config.rules()
+                .onEdit((before, after) -> control.execute(() -> losses.editing(
+                        before, after, control.status().registry().definitions())));
         var credentialProblems = new CredentialProblems(
                 access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
         this.status = new LoadBalancerStatus(
@@ -309,12 +310,12 @@ public final class BalancerCore {
             ClusterMark mark) {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
-        config.onEnding(new DocumentEndings(control, guards, defaults)::end);
+        config.rules().onEnding(new DocumentEndings(control, guards, defaults)::end);
         var answers = new PlacementAnswers(
                 control,
                 guards,
                 defaults,
-                () -> new OverrideCleaner(store(), config),
+                () -> new OverrideCleaner(store(), config.rules()),
                 losses,
                 firstCatchUp,
                 (member, placement) -> cluster.joined().answer(member, placement));
@@ -380,7 +381,7 @@ public final class BalancerCore {
         return Feature.onOpen(to -> {
             to.addListener(new BackendChanges(this::report));
 
-            to.addResources(new ConfigResources(store(), config, roster).resources());
+            to.addResources(new ConfigResources(store(), config.rules(), roster).resources());
             to.addResources(new ProcessResources(new LogLevel()).resources());
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(new EffectiveConfigResources(
@@ -449,7 +450,7 @@ public final class BalancerCore {
 
     /** Completes the load balancer after all modules have added their features. Call it once. */
     public Features assemble() {
-        ConfigStore used = store == null ? new EmbeddedStore(state, config, peers, roster) : store;
+        ConfigStore used = store == null ? new EmbeddedStore(state, config.rules(), peers, roster) : store;
         store = used;
         used.listen(documents -> {
             config.use(documents, used.kind());

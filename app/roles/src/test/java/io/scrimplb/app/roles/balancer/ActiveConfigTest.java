@@ -186,7 +186,7 @@ final class ActiveConfigTest {
     @Test
     void aFaultInOneDocumentIsAProblemAndDoesNotPreventOtherChanges() {
         Configuration faulty = with(Configuration.EMPTY, "applications/blog", "{'newer':1}");
-        assertThat(config.problems(faulty))
+        assertThat(config.rules().problems(faulty))
                 .singleElement()
                 .asString()
                 .startsWith("applications/blog newer: unknown key");
@@ -198,9 +198,9 @@ final class ActiveConfigTest {
                 .extracting(Problem::sentence)
                 .asString()
                 .contains("applications/blog newer", "has no effect");
-        assertThat(config.newProblems(faulty, with(faulty, "applications/shop", "{'balance':'random'}")))
+        assertThat(config.rules().newProblems(faulty, with(faulty, "applications/shop", "{'balance':'random'}")))
                 .isEmpty();
-        assertThat(config.newProblems(faulty, with(faulty, "applications/blog", "{'newer':2}")))
+        assertThat(config.rules().newProblems(faulty, with(faulty, "applications/blog", "{'newer':2}")))
                 .hasSize(1);
     }
 
@@ -244,7 +244,7 @@ final class ActiveConfigTest {
     }
 
     private List<String> problemsOfDb(String document) {
-        return config.newProblems(Configuration.EMPTY, with(Configuration.EMPTY, "applications/db", document));
+        return config.rules().newProblems(Configuration.EMPTY, with(Configuration.EMPTY, "applications/db", document));
     }
 
     private void protectInTheFile() throws IOException {

@@ -14,7 +14,7 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.process.state.StateFormat;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
-import io.scrimplb.app.roles.balancer.ActiveConfig;
+import io.scrimplb.app.roles.balancer.DocumentRules;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
@@ -130,7 +130,8 @@ public final class StoreCommand {
         }
         try (Connection connection = new Database(asOwner(login)).open("command")) {
             if (keepDays != null) {
-                long deleted = StoreMaintenance.prune(connection, ActiveConfig.rules(), keepDays.<Integer>getValue());
+                long deleted = StoreMaintenance.prune(
+                        connection, DocumentRules.withoutLoadBalancer(), keepDays.<Integer>getValue());
                 context.out().println("deleted " + deleted + " old revisions");
             } else if (to == null) {
                 migrate(connection, login);
@@ -188,7 +189,10 @@ public final class StoreCommand {
                                 + " the same state-dir. To start with an empty store instead, run 'scrimp config store migrate'");
             }
             migrate(connection, login);
-            report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");
+            report(
+                    StoreMaintenance.toDatabase(files, connection, DocumentRules.withoutLoadBalancer()),
+                    "the database",
+                    "postgresql");
         }
     }
 
@@ -203,7 +207,7 @@ public final class StoreCommand {
         }
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             report(
-                    StoreMaintenance.toEmbedded(connection, files, ActiveConfig.rules()),
+                    StoreMaintenance.toEmbedded(connection, files, DocumentRules.withoutLoadBalancer()),
                     state.path().toString(),
                     "embedded");
         }

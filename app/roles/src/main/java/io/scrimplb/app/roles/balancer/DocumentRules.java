@@ -1,0 +1,372 @@
+package io.scrimplb.app.roles.balancer;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Consent;
+import io.scrimplb.app.model.application.Ending;
+import io.scrimplb.app.model.application.LoginMismatch;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.CopiedEntries;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.store.ConfigStore;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.LostProtection;
+import io.scrimplb.app.platform.store.SaveResult;
+import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.LocalAddresses;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.loss.LossPrediction;
+import io.scrimplb.app.routing.loss.LossReports;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.io.Json;
+import io.scrimplb.io.TimeLimit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks and saves the shared documents, as this load balancer would serve them. Thread-safe. */
+public final class DocumentRules implements ConfigurationRules {
+
+    /** Timeout for an answer of the control thread. */
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    /** Protocols of applications whose requests the load balancer does not see. */
+    private static final List<String> NOT_HTTP =
+            List.of(ApplicationProtocol.TCP.label(), ApplicationProtocol.TLS.label(), ApplicationProtocol.UDP.label());
+
+    private final ActiveConfig config;
+    private final ControlLoop control;
+    private final LocalAddresses localAddresses;
+
+    /** Each validation can use megabytes of memory, so concurrent proposals are validated one after another. */
+    private final Object candidateLock = new Object();
+
+    private volatile BiConsumer<LossReports.Settings, LossReports.Settings> editListener = (before, after) -> {};
+    private volatile BiFunction<DocumentKey, Ending, Runnable> endings = (key, ending) -> () -> {};
+
+    DocumentRules(ActiveConfig config, ControlLoop control, LocalAddresses localAddresses) {
+        this.config = config;
+        this.control = control;
+        this.localAddresses = localAddresses;
+    }
+
+    @Override
+    public List<String> problems(Configuration candidate) {
+        synchronized (candidateLock) {
+            return problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
+        }
+    }
+
+    /**
+     * Returns the problems of the documents that differ between the two configurations, and the conflicts with
+     * the protection of definitions that they would cause.
+     */
+    @Override
+    public List<String> newProblems(Configuration current, Configuration candidate) {
+        synchronized (candidateLock) {
+            RegistryStatus known = control.status().registry();
+            List<String> problems = problemsOfChanged(current, candidate, known);
+            return problems.isEmpty()
+                    ? newAccessConflicts(
+                            config.read(current).config(),
+                            config.read(candidate).config(),
+                            known)
+                    : problems;
+        }
+    }
+
+    private List<String> newAccessConflicts(SharedConfig current, SharedConfig candidate, RegistryStatus known) {
+        ApplicationDefaults fromFile = config.loaded().config().loadBalancer().defaults();
+        ApplicationDefaults before = fromFile.with(current);
+        ApplicationDefaults after = fromFile.with(candidate);
+        for (var definition : known.definitions().values()) {
+            Application application = definition.application();
+            if (after.hasVoidReplacement(application) && !before.hasVoidReplacement(application)) {
+                return List.of(
+                        "to make " + application.name()
+                                + " public, replace its protection with scrimp.public=true in its labels, or with"
+                                + " 'public: true' in its file; to make only some of its paths public, add that and protected-paths there");
+            }
+            Optional<String> unreachable = after.unreachableProtectedPath(application);
+            if (unreachable.isPresent() && !unreachable.equals(before.unreachableProtectedPath(application))) {
+                return List.of(ProtectedPaths.NAME + ": " + unreachable.get());
+            }
+        }
+        Stream<Application> edited = candidate.staticBackends().stream()
+                .filter(application -> after.hasPasswordConflict(application)
+                        && !current.staticBackends().contains(application));
+        Stream<Application> affected = known.definitions().values().stream()
+                .map(definition -> definition.application())
+                .filter(application ->
+                        after.hasPasswordConflict(application) && !before.hasPasswordConflict(application));
+        return Stream.concat(edited, affected)
+                .map(application -> application.name() + " would check two passwords for one request, which locks out"
+                        + " the users of both; keep all users in one list. 'scrimp show "
+                        + QuotedText.forShell(application.name())
+                        + "' shows where a password is set already")
+                .toList();
+    }
+
+    /** Refuses an edit that would open a restored static backend in passing, or that another load balancer cannot read. */
+    @Override
+    public Optional<String> refusal(DocumentKey key, String content, Consent consent) {
+        if (DocumentContent.read(content).has(SettingsSchema.PUBLIC.name())) {
+            var obstacle = new CompletableFuture<Optional<String>>();
+            control.runAfterAnnouncements(registry -> obstacle.complete(registry.obstacleToPublic()));
+            Optional<String> found = TimeLimit.awaitOrElse(obstacle, LIMIT, Optional.empty());
+            if (found.isPresent()) {
+                return found;
+            }
+        }
+        return control.status().registry().outdated().stream()
+                .filter(outdated -> outdated.definition().application().name().equals(key.name()))
+                .flatMap(outdated -> readAlone(key, content).staticBackends().stream()
+                        .filter(outdated::isReplacedBy)
+                        .flatMap(edited ->
+                                outdated
+                                        .refusalOf(edited.withEnding(endingOf(key, Optional.of(content), consent)))
+                                        .stream()))
+                .findFirst();
+    }
+
+    /** Returns the protection that an edit of a document ends. Deleting an application's definition ends none. */
+    private Ending endingOf(DocumentKey key, Optional<String> content, Consent consent) {
+        boolean removesApplication = content.isEmpty() && key.kind().equals(DocumentSchema.STATIC_BACKENDS);
+        SharedConfig edited = content.map(text -> readAlone(key, text)).orElse(SharedConfig.EMPTY);
+        return (removesApplication ? Consent.NONE : consent)
+                .toEnding(settingsIn(config.shared(), key), settingsIn(edited, key), Definition.UNSAVED);
+    }
+
+    private static SettingsLayer settingsIn(SharedConfig shared, DocumentKey key) {
+        return switch (key.kind()) {
+            case DocumentSchema.APPLICATIONS ->
+                shared.application(key.name()).settings().layer();
+            case DocumentSchema.DEFAULTS ->
+                key.name().equals(DocumentSchema.APPLICATIONS)
+                        ? shared.defaults().layer()
+                        : SettingsLayer.NONE;
+            case DocumentSchema.STATIC_BACKENDS ->
+                shared.staticBackends().stream()
+                        .filter(backend -> backend.name().equals(key.name()))
+                        .findFirst()
+                        .map(backend -> backend.options().settings())
+                        .orElse(SettingsLayer.NONE);
+            default -> SettingsLayer.NONE;
+        };
+    }
+
+    @Override
+    public List<String> obstacles(DocumentKey key, String content, Consent consent) {
+        SharedConfig edited = readAlone(key, content);
+        if (key.kind().equals(DocumentSchema.APPLICATIONS)) {
+            return unusableLogins(key.name(), edited);
+        }
+        List<Application> endpoints = edited.staticBackends();
+        if (endpoints.isEmpty()) {
+            return List.of();
+        }
+        Set<String> presentTargets = config.shared().staticBackends().stream()
+                .filter(backend -> backend.name().equals(key.name()))
+                .map(Application::endpointName)
+                .collect(Collectors.toSet());
+        Stream<String> ofTargets = endpoints.stream()
+                .filter(endpoint -> !presentTargets.contains(endpoint.endpointName()))
+                .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream());
+        var ofPlan = new CompletableFuture<List<String>>();
+        Application trial = endpoints.get(0).withEnding(endingOf(key, Optional.of(content), consent));
+        control.runAfterAnnouncements(registry -> ofPlan.complete(registry.obstaclesTo(trial)));
+        return Stream.concat(ofTargets, TimeLimit.awaitOrElse(ofPlan, LIMIT, List.of()).stream())
+                .toList();
+    }
+
+    /** Checks the logins of an override, whose application need not exist yet. */
+    private List<String> unusableLogins(String name, SharedConfig edited) {
+        var definition = control.status().registry().definitions().get(name);
+        return LoginMismatch.among(
+                edited.application(name).settings().layer().filters(),
+                definition == null ? List.of() : definition.application().domains(),
+                config.loaded().config().loadBalancer().logins());
+    }
+
+    private SharedConfig readAlone(DocumentKey key, String content) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        synchronized (candidateLock) {
+            reader.put(key.kind(), key.name(), Optional.of(content), 0);
+        }
+        return reader.result().config();
+    }
+
+    /** Records the {@link CopiedEntries} of an override, and the {@link LocalAddresses} of a static backend. */
+    @Override
+    public String completed(DocumentKey key, String content) {
+        if (key.kind().equals(DocumentSchema.STATIC_BACKENDS)) {
+            ObjectNode document = DocumentContent.read(content);
+            ObjectNode stored = config.staticBackendDocument(key.name());
+            localAddresses.mark(
+                    document,
+                    readAlone(key, content).staticBackends(),
+                    stored,
+                    readAlone(key, stored.toString()).staticBackends());
+            return document.toString();
+        }
+        if (!key.kind().equals(DocumentSchema.APPLICATIONS)) {
+            return content;
+        }
+        var definition = control.status().registry().definitions().get(key.name());
+        Map<String, String> hashes = CopiedEntries.toSave(
+                definition == null
+                        ? SettingsLayer.NONE
+                        : definition.application().options().settings(),
+                config.shared().application(key.name()).settings(),
+                readAlone(key, content).application(key.name()).settings());
+        ObjectNode document = DocumentContent.read(content);
+        document.remove(FilterSchema.REPLACED_HASHES.name());
+        if (!hashes.isEmpty()) {
+            document.set(FilterSchema.REPLACED_HASHES.name(), Json.tree(hashes));
+        }
+        return document.toString();
+    }
+
+    /** Announces the edit first, so that the protection that it removes causes no alert. */
+    @Override
+    public SaveResult save(ConfigStore store, Edit edit, Consent consent) throws StoreException {
+        SharedConfigReader.Result current = config.parsed();
+        Set<DocumentKey> edited = Set.of(edit.key());
+        LossReports.Settings before = settingsWith(current.config(), edited, List.of());
+        LossReports.Settings after = settingsWith(with(current, Map.of(edit.key(), edit.content())), edited, List.of());
+        editListener.accept(before, after);
+        Ending ending = endingOf(edit.key(), edit.content(), consent);
+        Runnable undoEnding = ending.isEmpty() ? () -> {} : endings.apply(edit.key(), ending);
+        try {
+            return store.save(edit);
+        } catch (StoreException e) {
+            editListener.accept(after, before);
+            undoEnding.run();
+            throw e;
+        }
+    }
+
+    @Override
+    public List<LostProtection> lostProtection(
+            Map<DocumentKey, Optional<String>> edits, List<Application> fileBefore, List<Application> fileAfter) {
+        SharedConfigReader.Result current = config.parsed();
+        return LossPrediction.of(
+                settingsWith(current.config(), edits.keySet(), fileBefore),
+                settingsWith(with(current, edits), edits.keySet(), fileAfter),
+                control.status().registry().definitions(),
+                edits.keySet().stream()
+                        .filter(key -> key.kind().equals(DocumentSchema.APPLICATIONS))
+                        .map(DocumentKey::name)
+                        .toList());
+    }
+
+    private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {
+        var reader = new SharedConfigReader(current);
+        synchronized (candidateLock) {
+            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, 0));
+        }
+        return reader.result().config();
+    }
+
+    /** Returns the settings on one side of an edit. A document takes precedence over a file, so it comes last. */
+    private LossReports.Settings settingsWith(SharedConfig shared, Set<DocumentKey> edited, List<Application> inFile) {
+        Set<String> names = edited.stream()
+                .filter(key -> key.kind().equals(DocumentSchema.STATIC_BACKENDS))
+                .map(DocumentKey::name)
+                .filter(shared::hasStaticBackend)
+                .collect(Collectors.toSet());
+        Stream<Application> inDocuments =
+                config.staticBackendConfigs(shared).stream().filter(backend -> names.contains(backend.name()));
+        return new LossReports.Settings(
+                config.loaded().config().loadBalancer().defaults().with(shared),
+                Stream.concat(inFile.stream(), inDocuments).toList());
+    }
+
+    /** Announces that the console or a command is about to replace the definitions in a file. Never blocks. */
+    public void announceEdit(List<Application> before, List<Application> after) {
+        SharedConfig shared = config.shared();
+        editListener.accept(settingsWith(shared, Set.of(), before), settingsWith(shared, Set.of(), after));
+    }
+
+    /** @param listener receives the settings before and after an edit that is about to be made; must not block */
+    void onEdit(BiConsumer<LossReports.Settings, LossReports.Settings> listener) {
+        editListener = listener;
+    }
+
+    /** @param ender ends protection before a document is saved, and returns the action that takes this back; may block */
+    void onEnding(BiFunction<DocumentKey, Ending, Runnable> ender) {
+        endings = ender;
+    }
+
+    /** Returns rules that validate documents in the same way as a running load balancer. */
+    public static ConfigurationRules withoutLoadBalancer() {
+        return candidate -> problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
+    }
+
+    private static List<String> problemsOfChanged(
+            Configuration current, Configuration candidate, RegistryStatus known) {
+        SharedConfigReader.Result changed = ActiveConfig.read(SharedConfigReader.Result.EMPTY, current, candidate);
+        return Stream.concat(
+                        changed.problems().stream().map(Problem::toString), misfits(changed.config(), known).stream())
+                .toList();
+    }
+
+    /**
+     * Returns errors for settings that do not fit an application's protocol, such as an HTTP filter on a TCP
+     * application. Such a setting could take the application offline or leave it unprotected.
+     */
+    private static List<String> misfits(SharedConfig changed, RegistryStatus known) {
+        Stream<String> ofUdp = known.applications().stream()
+                .filter(ApplicationStatus::isUdp)
+                .flatMap(application -> changed.application(application.name()).settings().notForUdp().stream()
+                        .map(key -> "applications/" + application.name() + ": " + key
+                                + " does not work with protocol udp; remove it"));
+        Stream<String> ofHttp = known.applications().stream()
+                .filter(application -> application.protocol() != null && NOT_HTTP.contains(application.protocol()))
+                .filter(application -> changed.application(application.name())
+                        .settings()
+                        .needsHttp(ApplicationProtocol.TLS.label().equals(application.protocol())))
+                .map(application -> "applications/" + application.name()
+                        + ": has a filter, condition or limit that needs HTTP, but the protocol is "
+                        + application.protocol()
+                        + "; use only the 'allow' and 'deny' filters, and only 'clients' conditions");
+        return Stream.concat(ofHttp, ofUdp).toList();
+    }
+
+    @Override
+    public boolean awaitInForce() {
+        // Static backends with host names reach the control loop only after their lookups.
+        config.staticApplications();
+        return TimeLimit.awaitOrElse(control.change(registry -> false).thenApply(status -> true), LIMIT, false);
+    }
+
+    @Override
+    public boolean isDefined(String application) {
+        return !awaitInForce()
+                || control.status().registry().applications().stream()
+                        .anyMatch(status -> status.name().equals(application));
+    }
+}
