@@ -184,7 +184,7 @@ public final class MonitoringModule implements FeatureModule {
                 history,
                 peers,
                 () -> routing.isSettled() && !alertConfig.get().webhooks().isEmpty());
-        var overview = new Overview(fleet, spec, config::shared, () -> https(config.tls()));
+        var overview = new Overview(fleet, spec, config::shared, () -> https(balancer));
         var machines = new MachineResource(balancer.access(), fleet, balancer.conditions(), config::shared);
 
         var alerts = new AlertFeature(
@@ -220,8 +220,11 @@ public final class MonitoringModule implements FeatureModule {
         balancer.add(monitor, fleet, alerts, machines, pages);
     }
 
-    private static String https(TlsConfig tls) {
-        return tls.ordersCertificates() ? "acme" : tls.on() ? "files" : "off";
+    private static Overview.Https https(BalancerCore balancer) {
+        TlsConfig tls = balancer.config().tls();
+        return new Overview.Https(
+                tls.ordersCertificates() ? "acme" : tls.on() ? "files" : "off",
+                tls.on() || balancer.certificates().material().localRootPublished());
     }
 
     private static void register(BalancerCore balancer) {

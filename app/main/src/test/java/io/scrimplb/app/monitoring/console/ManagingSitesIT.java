@@ -85,7 +85,7 @@ class ManagingSitesIT {
 
         browser.type("form input", "cloud.test");
         browser.awaitNoLine("form", "Your email address");
-        assertThat(browser.text("form")).contains("HTTPS: certificate of the local CA");
+        assertThat(browser.text("form")).contains("HTTPS: off until you run scrimp certs ca");
         assertThat(browser.pixels("form", "bottom")).isLessThanOrEqualTo(HEIGHT);
         browser.press("Add application");
         awaitStatus("cloud", 200);
@@ -287,7 +287,7 @@ class ManagingSitesIT {
     }
 
     @Test
-    void protectionIsLimitedToAPathAndCopiedWithThatLimit() throws Exception {
+    void protectionIsLimitedToAPathAndCopiedWithoutThatLimit() throws Exception {
         addProtected("blog");
         go("apps/blog/edit");
         browser.type("[name=protectedPaths]", "admin");
@@ -306,7 +306,7 @@ class ManagingSitesIT {
         browser.click("[name=source] [value=blog]");
         browser.press("Copy");
         browser.press("Add application");
-        awaitStatus("diary", 200);
+        awaitStatus("diary", 401);
         assertThat(machine.request("diary", "/admin")).isEqualTo(401);
 
         browser.press("Edit");
@@ -468,7 +468,7 @@ class ManagingSitesIT {
         browser.type("[name=domains]", unknown);
         browser.awaitText("label:has([name=domains])", "No DNS record for " + unknown + " yet. Check the spelling");
         browser.type("[name=domains]", "blog.test");
-        browser.awaitText("label:has([name=domains])", "certificate of the local CA");
+        browser.awaitText("label:has([name=domains])", "until you run scrimp certs ca");
     }
 
     @Test
@@ -540,6 +540,9 @@ class ManagingSitesIT {
                 browser.type("textarea", site.getValue().replace(site.getKey(), "broken-labels"));
                 browser.awaitText("#verdict", "already serves");
             }
+            browser.press("Cancel");
+            browser.press("Discard");
+            browser.awaitText("#settings", site.getKey());
         }
     }
 

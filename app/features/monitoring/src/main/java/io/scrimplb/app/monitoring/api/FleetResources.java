@@ -20,11 +20,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 
 /**
  * The read-only API resources that describe the whole cluster and are available on every load balancer. Thread-safe.
@@ -62,7 +60,8 @@ public final class FleetResources {
             resources.add(Readings.resource(
                     part.label(), request -> fleet.read(part, Readings.text(request, "application"))));
         }
-        resources.add(Readings.resource("problems", request -> some(FleetPart.PROBLEMS, request, problem -> true)));
+        resources.add(Readings.resource(
+                "problems", request -> some(FleetPart.PROBLEMS, fleet.read(FleetPart.PROBLEMS, ""), request)));
         resources.add(Readings.resource("certificates", this::certificates));
         resources.add(Readings.resource("overview", this::overview));
         resources.add(Readings.resource("titles", request -> overview.titles()));
@@ -86,37 +85,24 @@ public final class FleetResources {
     }
 
     private JsonNode certificates(AdminRequest request) throws RequestRefusedException {
-        String filter = Readings.text(request, "filter").strip().toLowerCase(Locale.ROOT);
-        return some(
-                FleetPart.CERTIFICATES,
-                request,
-                certificate -> (certificate.path("name").asText() + certificate.path("hosts"))
-                        .toLowerCase(Locale.ROOT)
-                        .contains(filter));
+        return some(FleetPart.CERTIFICATES, overview.certificates(Readings.text(request, "filter")), request);
     }
 
     /**
-     * Returns the matching entries of a list up to the requested limit, along with the total {@code count} of matches.
-     * Entries with a problem come first.
+     * Returns the entries of a list up to the requested limit, along with their total {@code count}. Entries with a
+     * problem come first.
      */
-    private JsonNode some(FleetPart part, AdminRequest request, Predicate<JsonNode> wanted)
-            throws RequestRefusedException {
+    private static JsonNode some(FleetPart part, ObjectNode all, AdminRequest request) throws RequestRefusedException {
         int limit = Readings.number(request, "limit", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
-        ObjectNode all = fleet.read(part, "");
+        JsonNode entries = all.path(part.label());
         ObjectNode answer = all.objectNode().setAll(all);
         ArrayNode list = answer.putArray(part.label());
-        int count = 0;
-        List<JsonNode> failingFirst = all.path(part.label())
-                .valueStream()
+        entries.valueStream()
                 .sorted(Comparator.comparing(
                         entry -> entry.path("problem").asText("").isEmpty()))
-                .toList();
-        for (JsonNode entry : failingFirst) {
-            if (wanted.test(entry) && count++ < limit) {
-                list.add(entry);
-            }
-        }
-        return answer.put("count", count);
+                .limit(limit)
+                .forEach(list::add);
+        return answer.put("count", entries.size());
     }
 
     private JsonNode log(AdminRequest request) throws RequestRefusedException {

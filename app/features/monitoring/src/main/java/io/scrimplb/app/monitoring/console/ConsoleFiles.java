@@ -38,6 +38,7 @@ public final class ConsoleFiles {
             script("format.js"),
             script("ui.js"),
             script("changes.js"),
+            script("unsaved.js"),
             script("actions.js"),
             script("overview.js"),
             script("facts.js"),

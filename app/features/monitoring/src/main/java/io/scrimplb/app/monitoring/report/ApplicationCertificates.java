@@ -51,10 +51,17 @@ final class ApplicationCertificates {
             Optional<String> message,
             Optional<String> hint) {
 
+        Optional<Id> id() {
+            return source == null || name == null ? Optional.empty() : Optional.of(new Id(source, name));
+        }
+
         boolean needsAttention() {
             return message.isPresent();
         }
     }
+
+    /** Identifies an entry in the list of certificates. */
+    record Id(String source, String name) {}
 
     private static final Comparator<Coverage> BEST_FIRST =
             Comparator.comparing(Coverage::state).thenComparing(Coverage::needsAttention);
@@ -82,13 +89,30 @@ final class ApplicationCertificates {
 
     /** Returns the domain that is worst off, or empty if the application has no domain that needs a certificate. */
     Optional<Coverage> of(ApplicationStatus application) {
+        return ofDomains(application)
+                .max(Comparator.comparing(Coverage::needsAttention).thenComparing(Coverage::state));
+    }
+
+    /** Returns the applications that each certificate serves, or will serve once it has been issued. */
+    Map<Id, List<ApplicationStatus>> users(List<ApplicationStatus> applications) {
+        Map<Id, List<ApplicationStatus>> users = new HashMap<>();
+        for (ApplicationStatus application : applications) {
+            ofDomains(application)
+                    .flatMap(coverage -> coverage.id().stream())
+                    .distinct()
+                    .forEach(id -> users.computeIfAbsent(id, first -> new ArrayList<>())
+                            .add(application));
+        }
+        return users;
+    }
+
+    private Stream<Coverage> ofDomains(ApplicationStatus application) {
         return application.routes().stream()
                 .filter(route -> route.kind() == Route.Kind.HTTP
                         && httpsPorts.contains(ListenPort.of(route).toString()))
                 .map(Route::host)
                 .filter(host -> !host.isEmpty() && !host.equals("*"))
-                .map(this::ofDomain)
-                .max(Comparator.comparing(Coverage::needsAttention).thenComparing(Coverage::state));
+                .map(this::ofDomain);
     }
 
     private Coverage ofDomain(String domain) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.monitoring.report.ApplicationCertificates.Coverage;
+import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,13 +44,20 @@ public final class Overview {
 
     private record Titles(Map<String, String> titles) {}
 
+    /**
+     * Which names are served over HTTPS.
+     *
+     * @param source of the certificates: "acme", "files" or "off"
+     * @param local whether local names are. Without other certificates, they wait until the root has been fetched
+     */
+    public record Https(String source, boolean local) {}
+
     private final FleetView fleet;
     private final Supplier<ProxySpec> spec;
     private final Supplier<SharedConfig> shared;
-    private final Supplier<String> https;
+    private final Supplier<Https> https;
 
-    /** @param https supplies the source of HTTPS certificates: "acme", "files" or "off" */
-    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
+    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<Https> https) {
         this.fleet = fleet;
         this.spec = spec;
         this.shared = shared;
@@ -86,7 +95,8 @@ public final class Overview {
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         status.members().stream().filter(MemberStatus::self).forEach(self -> answer.put("self", self.host()));
 
-        answer.put("secured", status.secured()).put("https", https.get());
+        Https served = https.get();
+        answer.put("secured", status.secured()).put("https", served.source()).put("local-https", served.local());
         answer.setAll((ObjectNode) entries.get(0));
         answer.withObject("/totals")
                 .put("applications", status.applications().size())
@@ -133,6 +143,40 @@ public final class Overview {
         });
     }
 
+    /**
+     * Returns the certificates of all load balancers, each with the {@code applications} that this one serves with it.
+     *
+     * @param filter a substring of a name or of an application, or a host below a wildcard; empty to match everything
+     */
+    public ObjectNode certificates(String filter) {
+        Status status = fleet.recentStatus();
+        Map<ApplicationCertificates.Id, List<ApplicationStatus>> users =
+                certificates(status).users(status.applications());
+        String wanted = filter.strip().toLowerCase(Locale.ROOT);
+        ObjectNode answer = fleet.read(FleetPart.CERTIFICATES, "").deepCopy();
+        JsonNode all = answer.path(FleetPart.CERTIFICATES.label());
+        ArrayNode matched = answer.putArray(FleetPart.CERTIFICATES.label());
+        for (JsonNode entry : all) {
+            var id = new ApplicationCertificates.Id(
+                    entry.path("source").asText(), entry.path("name").asText());
+            List<ApplicationStatus> served = users.getOrDefault(id, List.of());
+            Set<String> names = Stream.concat(
+                            Stream.of(id.name()),
+                            entry.path("hosts").valueStream().map(JsonNode::asText))
+                    .map(name -> name.toLowerCase(Locale.ROOT))
+                    .collect(Collectors.toSet());
+            if (names.stream().anyMatch(name -> name.contains(wanted))
+                    || CertificateNames.covers(names, wanted)
+                    || served.stream()
+                            .anyMatch(application -> application.title().contains(wanted))) {
+                ArrayNode applications = ((ObjectNode) entry).putArray("applications");
+                served.forEach(application -> applications.add(application.name()));
+                matched.add(entry);
+            }
+        }
+        return answer;
+    }
+
     /** Returns the title of every application. A page has only their version, because there may be thousands. */
     public ObjectNode titles() {
         return Json.tree(new Titles(fleet.recentStatus().titles()));
@@ -169,7 +213,7 @@ public final class Overview {
     }
 
     private ApplicationCertificates certificates(Status status) {
-        return new ApplicationCertificates(status, https.get().equals("acme"));
+        return new ApplicationCertificates(status, https.get().source().equals("acme"));
     }
 
     private static boolean matches(ApplicationStatus application, String filter) {

@@ -60,38 +60,70 @@ export function withQuery(path, parameters) {
 }
 
 /**
- * Like send, but also returns what the headers of the answer say.
+ * Says why a request got no answer. A change may have been made all the same.
+ *
+ * @param {unknown} failure of fetch
+ * @param {boolean} isChange
+ */
+function silence(failure, isChange) {
+  const reason =
+    failure instanceof DOMException && failure.name === 'TimeoutError'
+      ? `The load balancer does not answer within ${TIMEOUT / 1000} seconds.`
+      : 'The load balancer does not answer. Check that it runs, and that your SSH tunnel is open if you use one.';
+  return new ApiError(0, isChange ? `${reason} Look whether the change was made before you try again.` : reason);
+}
+
+/**
+ * @param {string} method
+ * @param {string} path
+ * @param {string | undefined} body
+ * @param {string | null | undefined} revision
+ */
+async function exchange(method, path, body, revision) {
+  const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
+  const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(revision && { 'If-Match': revision }) };
+  let response;
+  let text;
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT);
+    response = await fetch(API + path, { method, headers, cache: 'no-store', body, signal });
+    text = (await response.text()).trim();
+  } catch (failure) {
+    throw silence(failure, method !== 'GET' && !/dry-run|^session$|^password-hashes$/.test(path));
+  }
+  const type = response.headers.get('Content-Type') ?? '';
+  if (response.status === 401 && path !== 'session') dispatchEvent(new Event('signed-out'));
+  // The API never answers with a page. That comes from something in front of it, such as a proxy.
+  if (type.includes('html'))
+    throw new ApiError(0, `Something other than the load balancer has answered, with status ${response.status}.`);
+  if (!response.ok) throw new ApiError(response.status, text || `status ${response.status}`);
+  return {
+    content: type.includes('json') ? JSON.parse(text) : { message: text },
+    revision: response.headers.get('ETag'),
+    undoPath: response.headers.get('Link')?.match(/<(.+)>; rel="undo"/)?.[1],
+  };
+}
+
+/** @type {Map<string, ReturnType<typeof exchange>>} */
+const changesUnderWay = new Map();
+
+/**
+ * Like send, but also returns what the headers of the answer say. A change that is still under way is not sent again,
+ * so a form that is submitted twice acts once.
  *
  * @param {string} method
  * @param {string} path
  * @param {object | string} [body]
  * @param {string | null} [revision]
  */
-export async function request(method, path, body, revision) {
-  const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
-  const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(revision && { 'If-Match': revision }) };
-  let response;
-  let text;
-  try {
-    response = await fetch(API + path, {
-      method,
-      headers,
-      cache: 'no-store',
-      body: typeof body === 'object' ? JSON.stringify(body) : body,
-      signal: AbortSignal.timeout(TIMEOUT),
-    });
-    text = (await response.text()).trim();
-  } catch {
-    throw new ApiError(0, 'The load balancer does not answer.');
-  }
-  if (response.status === 401 && path !== 'session') dispatchEvent(new Event('signed-out'));
-  if (!response.ok) throw new ApiError(response.status, text || `status ${response.status}`);
-  const isJson = response.headers.get('Content-Type')?.includes('json');
-  return {
-    content: isJson ? JSON.parse(text) : { message: text },
-    revision: response.headers.get('ETag'),
-    undoPath: response.headers.get('Link')?.match(/<(.+)>; rel="undo"/)?.[1],
-  };
+export function request(method, path, body, revision) {
+  const text = typeof body === 'object' ? JSON.stringify(body) : body;
+  if (method === 'GET') return exchange(method, path, text, revision);
+  const key = JSON.stringify([method, path, text, revision]);
+  const answer =
+    changesUnderWay.get(key) ?? exchange(method, path, text, revision).finally(() => changesUnderWay.delete(key));
+  changesUnderWay.set(key, answer);
+  return answer;
 }
 
 /** @param {string} path as the API gives it in an answer */

@@ -95,9 +95,8 @@ export function Applications({ query }) {
   const pages = Math.ceil(site.matched / PAGE_SIZE);
   /** @type {(text: string, to: number) => View} */
   const turn = (text, to) => html`
-    <button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>
-      ${text}
-    </button>`;
+    <button type="button" data-repeats disabled=${to < 1 || to > Math.max(pages, page - 1)}
+      onClick=${() => setQuery({ page: to })}>${text}</button>`;
   const pager = html`
     <div class="buttons">
       ${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}

@@ -174,18 +174,23 @@ const PublicPort = ({ values, field }) => html`
  * Says which certificate visitors will get, so that nobody looks for it among the protocols of the target.
  *
  * @param {SectionProps} props
- * @param {Api.Overview['https']} https
+ * @param {Api.Overview} site
  */
-function certificateHint({ values, start }, https) {
+function certificateHint({ values, start }, { https, 'local-https': localHttps }) {
   const domains = domainsOf(values);
   if (!speaksHttp(values)) return "HTTPS: visitors get the target's own certificate.";
-  if (domains.length && domains.every(isLocal)) return 'HTTPS: certificate of the local CA.';
+  if (domains.length && domains.every(isLocal)) {
+    if (https === 'off' && values.listenPort) return 'HTTPS: only if the public port is 443.';
+    return localHttps
+      ? 'HTTPS: certificate of the local CA.'
+      : html`HTTPS: off until you run <code>scrimp certs ca</code>.`;
+  }
   if (https === 'off') {
     if (start.document) return 'HTTPS: off. Turn it on under Certificates.';
     // For a public domain, the form has a section about HTTPS.
     return !domains.some(isPublic) && 'HTTPS: off. Enter a public domain to turn it on.';
   }
-  return https === 'acme' && domains.every(isPublic)
+  return https === 'acme' && domains.every(domain => isPublic(domain) || isLocal(domain))
     ? 'HTTPS: automatic certificate, unless you upload one.'
     : 'HTTPS: needs a matching certificate under Certificates.';
 }
@@ -230,14 +235,14 @@ const ActiveRedirect = ({ field, start }) =>
 
 /** @param {SectionProps} props */
 export function RouteFields(props) {
-  const { https } = useContext(Shared).site;
+  const { site } = useContext(Shared);
   const { values, field, start } = props;
   const isNew = !start.document;
   const redirect =
     values.place === 'redirect' || (values.redirected && !start.values.target && !start.values.container);
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
   const dnsWarning = useDnsWarning(domainsOf(values));
-  const hint = matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, https);
+  const hint = matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, site);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
       hint=${dnsWarning ? html`<strong>${dnsWarning}</strong>` : hint} />`;

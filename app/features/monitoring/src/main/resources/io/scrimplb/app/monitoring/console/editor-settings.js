@@ -2,7 +2,7 @@
 import { applicationPath, find, read, readAccess, withQuery } from './api.js';
 import { ask } from './changes.js';
 import { PROTECTION } from './facts.js';
-import { list } from './format.js';
+import { joined, list, words } from './format.js';
 import {
   ACCESS_KEYS,
   domainsOf,
@@ -106,15 +106,16 @@ async function protectedApplications() {
 }
 
 /**
- * Fills the fields with the users, networks and protected paths of another application. What it lacks stays as it is.
+ * Adds the users and networks of another application to those of the form. Nothing else changes: the other one's
+ * protected paths, for example, would open the rest of this application.
  *
  * @param {Pick<SectionProps, 'values' | 'set'>} form
  * @param {Api.Application} source
  * @returns {Promise<string | null>} what was not copied
  */
-async function copyAccess({ values, set }, { name, protection }) {
+export async function copyAccess({ values, set }, { name, protection = [] }) {
   const { 'in-force': keys, complete } = await readAccess(name);
-  const { login, users, service, emails, groups, allow, protectedPaths } = settingFields(keys);
+  const { login, users = [], service, emails, groups, allow = '', protectedPaths } = settingFields(keys);
   const hasLogin = login !== 'none';
   const fits = hasLogin ? speaksHttp(values) && !(keys.password && keys.login) : allow;
   // A part of the protection would admit more clients than the source does.
@@ -123,17 +124,26 @@ async function copyAccess({ values, set }, { name, protection }) {
       `Not copied: the protection of ${titleOf(name)} does not fit this form. Enter the users or networks yourself.`,
     );
   }
-  // The paths apply to all fields, so those of the source must not limit a field that stays.
-  const keepsField = (!hasLogin && values.login !== 'none') || (!allow && values.allow);
-  const limits = !keepsField || protectedPaths === values.protectedPaths;
+  const ownUsers = values.login === 'password' ? values.users.filter(user => user.name || user.password) : [];
+  const hasOwnService = values.login === 'service' && values.service;
+  if (hasLogin && (hasOwnService || (login === 'service' && ownUsers.length))) {
+    throw new Error(
+      `Not copied: the login of ${titleOf(name)} would replace the one in this form. Set Login to None first.`,
+    );
+  }
+  const isOwn = (/** @type {User} */ user) => ownUsers.some(own => own.name === user.name);
   set({
-    ...(hasLogin && { login, users, service, emails, groups }),
-    ...(allow && { allow }),
-    protectedPaths: limits ? protectedPaths : '',
+    ...(login === 'password' && { login, users: [...ownUsers, ...users.filter(user => !isOwn(user))] }),
+    ...(login === 'service' && { login, service, emails, groups }),
+    allow: joined([...new Set([...words(values.allow), ...words(allow)])]),
   });
   const copied = [hasLogin && (login === 'service' ? 'login' : 'password'), allow && 'allow'];
-  const others = protection?.filter(kind => !copied.includes(kind));
-  return others?.length ? `Not copied: ${list(others.map(kind => PROTECTION[kind].toLowerCase()))}` : null;
+  const omitted = [
+    ...protection.filter(kind => !copied.includes(kind)).map(kind => PROTECTION[kind].toLowerCase()),
+    ...users.filter(user => user.hash && isOwn(user)).map(user => `the password of ${user.name}, who has one here`),
+    protectedPaths && `the limit to ${protectedPaths}`,
+  ].filter(Boolean);
+  return omitted.length ? `Not copied: ${list(omitted)}` : null;
 }
 
 /** @param {Pick<SectionProps, 'values' | 'set'>} form */
@@ -143,7 +153,8 @@ async function askForSource(form) {
   const options = sources.map(application => [application.name, titleOf(application)]);
   ask({
     title: 'Copy users and networks',
-    text: 'The users keep their passwords. Later changes to one application do not affect the other.',
+    text: `They are added to those in the form, and the users keep their passwords.
+      Later changes to one application do not affect the other.`,
     initial: { source: sources[0].name },
     fields: field => html`<${Select} label="From" options=${options} ...${field('source')} />`,
     action: 'Copy',

@@ -1,7 +1,7 @@
 // What the list and the page of an application both say about it.
 import { count, list, moment, plural, readable } from './format.js';
-import { headlineOf } from './titles.js';
-import { html, Icon } from './ui.js';
+import { headlineOf, titleOf } from './titles.js';
+import { applicationLink, html, Icon } from './ui.js';
 
 /** @import { MarkState } from './ui.js' */
 
@@ -148,6 +148,18 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
       ${!all && !ports.length && html`<span class="dim">No route</span>`}
     </div>`;
 }
+
+/**
+ * Links to the first of some applications.
+ *
+ * @param {{ names: string[], all: number, none: string }} props
+ */
+export const ApplicationTags = ({ names, all, none }) => html`
+  <div class="tags">
+    ${names.map(name => html`<a class="tag" href=${applicationLink(name)}>${titleOf(name)}</a>`)}
+    ${all > names.length && html`<span class="dim">and ${count(all - names.length)} more</span>`}
+    ${!all && html`<span class="dim">${none}</span>`}
+  </div>`;
 
 /** @param {Api.Application} application */
 const isClosed = ({ problems = [], domains, ports = [] }) =>

@@ -2,7 +2,7 @@
 import { renew, revoke } from './actions.js';
 import { send, withQuery } from './api.js';
 import { ask, change, remarksOf } from './changes.js';
-import { needsWildcard } from './facts.js';
+import { ApplicationTags, needsWildcard } from './facts.js';
 import { capital, count, date, moment, plural, sentence, words } from './format.js';
 import { acmeStep, Terms } from './settings.js';
 import {
@@ -16,6 +16,7 @@ import {
   pace,
   Select,
   Shared,
+  Stale,
   Table,
   useCanChange,
   useContext,
@@ -50,6 +51,7 @@ function List({ id, resource, rows, more, ...table }) {
   const { data } = resource;
   return html`
     <section class="card" id=${id} aria-label="All ${id}">
+      ${data && html`<${Stale} of=${resource} />`}
       ${data ? html`<${Table} rows=${rows(data)} ...${table} />${more?.(data)}` : html`<${Pending} of=${resource} />`}
     </section>`;
 }
@@ -119,6 +121,12 @@ const validity = ({ 'not-after': end }) =>
   end ? lines(date(end), daysLeft(end) < 0 ? 'expired' : `${plural(daysLeft(end), 'day')} left`) : 'Not issued yet';
 
 /** @param {Api.Certificate} certificate */
+function usersOf({ applications = [], source }) {
+  const none = source === 'self-signed' ? 'Names without a certificate' : 'No application';
+  return html`<${ApplicationTags} names=${applications.slice(0, 10)} all=${applications.length} none=${none} />`;
+}
+
+/** @param {Api.Certificate} certificate */
 function renewButton(certificate) {
   const text = certificate.problem || certificate.note ? 'Try again now' : 'Renew';
   return html`
@@ -144,13 +152,15 @@ function useUncoveredDomains(filter = '') {
   const path = site.https === 'files' ? withQuery('overview', { limit: ROWS }) : null;
   const { data } = useResource(path, pace, site.changed);
   if (!path || !data) return [];
-  const domains = data.applications.flatMap(({ certificate }) =>
-    certificate?.state === 'missing' && !certificate.name ? [certificate.domain] : [],
+  const uncovered = data.applications.flatMap(({ name, certificate }) =>
+    certificate?.state === 'missing' && !certificate.name ? { name, domain: certificate.domain } : [],
   );
+  /** @param {string} domain */
+  const namesAt = domain => uncovered.filter(one => one.domain === domain).map(one => one.name);
   const problem = 'No certificate covers it, so browsers refuse it. Upload one, or turn on automatic certificates';
-  return [...new Set(domains)]
+  return [...new Set(uncovered.map(one => one.domain))]
     .filter(name => name.includes(filter.trim().toLowerCase()))
-    .map(name => ({ name, hosts: [], source: 'none', problem }));
+    .map(name => ({ name, hosts: [], source: 'none', problem, applications: namesAt(name) }));
 }
 
 /** @param {RouteProps} props */
@@ -191,6 +201,7 @@ export function CertificatesPage({ route }) {
         note=${certificateNote} none=${filter ? 'No matching certificates.' : whyNone}
         columns=${[
           ['Certificate', certificateName],
+          ['Used by', usersOf],
           ['Source', one => SOURCES[one.source] ?? capital(one.source)],
           ['Valid until', one => one.source !== 'none' && validity(one)],
           canChange && ['Actions', actions, 'actions'],
@@ -308,7 +319,7 @@ export function BansPage({ route }) {
           ['Address', one => html`<strong>${one.address}</strong>`],
           ['Banned', one => (one.source === 'automatic' ? 'After failed logins' : 'By an operator')],
           ['Since', one => moment(one.since)],
-          ['Until', one => (one.until ? moment(one.until) : 'It is lifted')],
+          ['Until', one => (one.until ? moment(one.until) : 'You lift it')],
           canChange && ['Actions', unbanButton, 'actions'],
         ]} />
     <//>`;

@@ -1,10 +1,10 @@
 // The machines of the cluster, and how one is added.
 import { drainMachine, enableMachine, revoke } from './actions.js';
 import { send } from './api.js';
-import { ago, count, moment, percent } from './format.js';
+import { ApplicationTags } from './facts.js';
+import { ago, moment, percent } from './format.js';
 import { titleOf } from './titles.js';
 import {
-  applicationLink,
   Card,
   Copyable,
   Failure,
@@ -196,14 +196,8 @@ const meter = (name, share) =>
   </div>`;
 
 /** @param {Api.Machine} machine */
-function applicationsOf({ applications = [], 'application-count': all = 0 }) {
-  return html`
-    <div class="tags">
-      ${applications.map(name => html`<a class="tag" href=${applicationLink(name)}>${titleOf(name)}</a>`)}
-      ${all > applications.length && html`<span class="dim">and ${count(all - applications.length)} more</span>`}
-      ${!all && html`<span class="dim">None</span>`}
-    </div>`;
-}
+const applicationsOf = ({ applications = [], 'application-count': all = 0 }) =>
+  html`<${ApplicationTags} names=${applications} all=${all} none="None" />`;
 
 /** @param {Api.Machine} machine */
 function revokeMachine(machine) {

@@ -4,7 +4,7 @@ import { ApplicationPage } from './application.js';
 import { PAGE_SIZE } from './applications.js';
 import { EditorPage } from './editor.js';
 import { EventsPage } from './events.js';
-import { moment } from './format.js';
+import { moment, sentence } from './format.js';
 import { BansPage, CertificatesPage, TokensPage } from './lists.js';
 import { MachinesPage } from './machines.js';
 import { headline, OverviewPage, ProblemsPage } from './overview.js';
@@ -16,6 +16,7 @@ import {
   Failure,
   Field,
   html,
+  ignoreRepeatedClick,
   Mark,
   Notice,
   Page,
@@ -33,6 +34,7 @@ import {
   useSettled,
   useState,
 } from './ui.js';
+import { confirmLeaving, mayFollow } from './unsaved.js';
 
 /** @import { ApiError } from './api.js' */
 /** @import { Route, RouteProps, Span } from './ui.js' */
@@ -120,7 +122,9 @@ const Navigation = ({ section }) => html`
 
 /** @param {{ since?: number, error: Error }} props */
 const Outdated = ({ since = Date.now(), error }) => html`
-  <p class="failure" role="alert">No updates since ${moment(since)}: ${error.message}. The page keeps trying.</p>`;
+  <p class="failure" role="alert">
+    No updates since ${moment(since)}: ${sentence(error.message)} The page keeps trying.
+  </p>`;
 
 /** @param {Api.Session} session */
 function describeSession({ name, role }) {
@@ -141,14 +145,9 @@ function Console({ session, route, onLogOut }) {
   const [section, , Shown] = pageOf(route.parts);
   const address = route.parts.join('/');
   const main = useRef(/** @type {HTMLElement | null} */ (null));
-  const rows =
-    Shown === OverviewPage
-      ? {
-          filter: route.query.filter,
-          offset: PAGE_SIZE * Math.max(0, Math.floor(Number(route.query.page)) - 1 || 0),
-          limit: PAGE_SIZE,
-        }
-      : { limit: 1 };
+  // Other pages read the first rows too, so that the list is there when the user returns to it.
+  const { filter, page } = Shown === OverviewPage ? route.query : /** @type {Route['query']} */ ({});
+  const rows = { filter, offset: PAGE_SIZE * Math.max(0, Math.floor(Number(page)) - 1 || 0), limit: PAGE_SIZE };
   const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150), pace);
   const version = overview.data?.['titles-version'];
   const naming = useResource(version ? 'titles' : null, TITLES_PAUSE, version);
@@ -167,11 +166,11 @@ function Console({ session, route, onLogOut }) {
     scrollTo(0, 0);
   }, [address]);
   useEvent('keydown', event => {
-    const filter = document.getElementById('filter');
-    const isTyping = event.target instanceof Element && event.target.closest('input, select, dialog');
-    if (event.key !== '/' || !filter || isTyping) return;
+    const search = document.getElementById('filter');
+    const isTyping = event.target instanceof Element && event.target.closest('input, select, textarea, dialog');
+    if (event.key !== '/' || !search || isTyping) return;
     event.preventDefault();
-    filter.focus();
+    search.focus();
   });
 
   return html`
@@ -283,7 +282,7 @@ function Root() {
     await identify();
   }
 
-  useEvent('hashchange', () => setRoute(currentRoute()));
+  useEvent('hashchange', event => mayFollow(event) && setRoute(currentRoute()));
   useEvent('signed-out', () => identify(new Error('The session has ended; log in again.')));
   useEffect(() => {
     if (ticket) {
@@ -298,10 +297,11 @@ function Root() {
     }
   }, [ticket]);
 
-  if (!session || ticket) return null;
+  if (!session || ticket) return html`<main><${Pending} of=${{}} /></main>`;
   return session.name
-    ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
+    ? html`<${Console} session=${session} route=${route} onLogOut=${() => confirmLeaving(logOut)} />`
     : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${setSession} />`;
 }
 
+addEventListener('click', ignoreRepeatedClick, { capture: true });
 render(html`<${Root} />`, /** @type {HTMLElement} */ (document.getElementById('console')));

@@ -5,13 +5,13 @@ import { filterInWords } from './setting-words.js';
 import { titleOf } from './titles.js';
 import {
   applicationLink,
-  Failure,
   Field,
   Filter,
   html,
   openDialog,
   Page,
   Pending,
+  Stale,
   Switch,
   setQuery,
   Table,
@@ -23,7 +23,7 @@ import {
   useState,
 } from './ui.js';
 
-/** @import { RouteProps } from './ui.js' */
+/** @import { Resource, RouteProps } from './ui.js' */
 
 /** @typedef {[name: string, text: View]} Pair */
 /** @typedef {{ application?: string, filter?: string, status?: string, unrouted?: boolean }} LogQuery */
@@ -105,14 +105,14 @@ function Explanation({ url, method, client }) {
   const [{ answer, error }, setState] = useState(/** @type {{ answer?: Api.Explanation, error?: Error }} */ ({}));
   useEffect(() => {
     read(withQuery('explain', { url, method, client })).then(
-      found => setState({ answer: found }),
+      explanation => setState({ answer: explanation }),
       failure => setState({ error: failure }),
     );
   }, []);
+  const found = answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(advice)]);
   return html`
     <div id="explanation" aria-live="polite">
-      <${Failure} error=${error} />
-      ${answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(advice)])}
+      ${found ?? html`<${Pending} of=${{ error }} />`}
     </div>`;
 }
 
@@ -174,19 +174,20 @@ function ExplainForm({ close }) {
 
 /**
  * The newest requests. The list stands still while the pointer or the focus is in it, so that a click hits what it aims
- * at.
+ * at. It follows a new query even then, and while it is paused.
  *
  * @param {RequestListProps} props
  */
 export function RequestList({ query, most, brief, paused }) {
   const path = useSettled(withQuery('log', { ...query, limit: most }));
-  const resource = useResource(paused ? null : path, LIVE);
   const node = useRef(/** @type {HTMLElement | null} */ (null));
-  const shown = useRef(/** @type {{ log?: Api.Request[] }} */ ({}));
+  const shown = useRef(/** @type {Resource<{ log?: Api.Request[] }>} */ ({}));
+  const resource = useResource(paused && shown.current.path === path ? null : path, LIVE);
   const [, redraw] = useState({});
   const inUse = matchMedia('(hover: hover)').matches && node.current?.querySelector('tbody:hover, :focus-visible');
-  if (!inUse || !shown.current.log?.length) shown.current = resource.data ?? {};
-  const { log } = shown.current;
+  const standsStill = paused || (inUse && shown.current.data?.log?.length);
+  if (!standsStill || resource.path !== shown.current.path) shown.current = resource;
+  const log = shown.current.data?.log;
   if (!log) return html`<${Pending} of=${resource} />`;
   /** @param {Api.Request} request */
   const link = request => html`
@@ -200,6 +201,7 @@ export function RequestList({ query, most, brief, paused }) {
   const none = query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.';
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
+      <${Stale} of=${resource} />
       <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${none} columns=${[
         ['Request', link],
         [

@@ -14,10 +14,12 @@ import {
   useCanChange,
   useContext,
   useEffect,
+  useEvent,
   useRef,
   useSettled,
   useState,
 } from './ui.js';
+import { useUnsavedInput } from './unsaved.js';
 
 /** @import { SharedDocument } from './api.js' */
 /** @import { Step } from './changes.js' */
@@ -160,9 +162,33 @@ function Reference({ keys }) {
     </details>`;
 }
 
+/** @type {{ name: string, source: string, text: string } | null} */
+let interrupted = null;
+
+/**
+ * The text in the editor. It outlasts a login that the end of the session forces in between.
+ *
+ * @param {string} name
+ * @param {Source} source
+ */
+function useText(name, source) {
+  const resumed = interrupted?.name === name && interrupted.source === source.text ? interrupted.text : source.text;
+  const state = useState(resumed);
+  const [text] = state;
+  useEffect(() => {
+    interrupted = null;
+  }, []);
+  const keep = () => {
+    interrupted = { name, source: source.text, text };
+  };
+  useEvent('signed-out', keep, [text]);
+  return state;
+}
+
 /** @param {{ name: string, source: Source }} props */
 function Editor({ name, source }) {
-  const [text, setText] = useState(source.text);
+  const [text, setText] = useText(name, source);
+  const markSaved = useUnsavedInput(text !== source.text);
   const [checked, setChecked] = useState({ text, errors: /** @type {SourceError[]} */ ([]) });
   const [busy, setBusy] = useState(false);
   const settled = useSettled(text, 500);
@@ -191,6 +217,7 @@ function Editor({ name, source }) {
     setBusy(true);
     try {
       await save([deliberate(source.step(text))], `The settings of ${titleOf(name)} were saved`);
+      markSaved();
       location.hash = applicationLink(name);
     } catch (failure) {
       setChecked({ text, errors: errorsOf(/** @type {Error} */ (failure)) });

@@ -88,11 +88,25 @@ export function useEvent(type, listener, dependencies = []) {
 }
 
 /**
+ * Lets a double click act once. Its second click would repeat the action, or hit what the first one has brought up,
+ * such as the button that confirms a dialog. Only a control with data-repeats counts every click.
+ *
+ * @param {MouseEvent} event
+ */
+export function ignoreRepeatedClick(event) {
+  const control = event.target instanceof Element && event.target.closest('a, button, summary');
+  if (event.detail < 2 || !control || control.hasAttribute('data-repeats')) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+/**
  * What has been read. The last data stay when a reading fails or the path changes.
  *
  * @template T
  * @typedef {object} Resource
  * @property {T} [data]
+ * @property {string} [path] from which the data were read
  * @property {ApiError} [error]
  * @property {number} [since] the time of the first failure
  */
@@ -120,12 +134,12 @@ export function useResource(path, pause, version) {
       try {
         const data = await read(path);
         if (mine !== turn) return;
-        setState({ data });
+        setState({ data, path });
         timer = setTimeout(poll, typeof pause === 'function' ? pause(data) : pause);
       } catch (error) {
         if (mine !== turn) return;
         setState(last => ({
-          data: last.data,
+          ...last,
           error: /** @type {ApiError} */ (error),
           since: last.since ?? Date.now(),
         }));
@@ -320,6 +334,13 @@ export function Refusal({ error }) {
  */
 export const Pending = ({ of }) =>
   of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
+
+/**
+ * Says why the data of a resource are not those that were asked for, unless the whole page says so already.
+ *
+ * @param {{ of: { error?: Error } }} props
+ */
+export const Stale = ({ of }) => !useContext(Shared).lost && html`<${Failure} error=${of.error} />`;
 
 /**
  * @template Row
@@ -520,12 +541,13 @@ export function Copyable({ id, label, text }) {
 }
 
 /**
- * Shows a dialog until it is closed. content gets the function that closes it.
+ * Shows a dialog until it is closed, unless it is open already. content gets the function that closes it.
  *
  * @param {string} title
  * @param {(close: () => void) => View} content
  */
 export function openDialog(title, content) {
+  if ([...document.querySelectorAll('dialog[open]')].some(open => open.getAttribute('aria-label') === title)) return;
   const dialog = document.createElement('dialog');
   const close = () => dialog.close();
   dialog.setAttribute('aria-label', title);

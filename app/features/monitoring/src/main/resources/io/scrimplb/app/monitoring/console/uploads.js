@@ -71,6 +71,7 @@ function UploadForm({ isAutomatic, replaces, close }) {
   const [busy, setBusy] = useState(false);
   const settled = useSettled(values);
   const { outcome, error } = verdict.of === values ? verdict : /** @type {Verdict} */ ({});
+  const isChecking = values.certificate && values.key && !error;
   const action = replaces ? 'Replace' : 'Upload';
 
   useEffect(() => {
@@ -118,7 +119,9 @@ function UploadForm({ isAutomatic, replaces, close }) {
       <button type="button" class="link" onClick=${switchInput}>
         ${pasted ? 'Choose files instead' : 'Paste the text instead'}
       </button>
-      <div class="findings" role="status">${outcome && html`<${Findings} outcome=${outcome} />`}</div>
+      <div class="findings" role="status">
+        ${outcome ? html`<${Findings} outcome=${outcome} />` : isChecking && named('waiting', 'Checking…')}
+      </div>
       <${Failure} error=${error} />
       <div class="buttons">
         <button class="main" disabled=${busy || !outcome}>${action}${outcome?.warnings.length ? ' anyway' : ''}</button>

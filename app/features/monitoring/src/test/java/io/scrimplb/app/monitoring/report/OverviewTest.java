@@ -65,7 +65,10 @@ final class OverviewTest {
     private final MonitoredBalancer asked = fleet.get("lb-a");
     private final List<UpstreamSpec> upstreams = new ArrayList<>();
     private final Overview overview = new Overview(
-            asked.view, () -> ProxySpec.of(List.of(), List.of(), upstreams), () -> SharedConfig.EMPTY, () -> "off");
+            asked.view,
+            () -> ProxySpec.of(List.of(), List.of(), upstreams),
+            () -> SharedConfig.EMPTY,
+            () -> new Overview.Https("off", false));
 
     @AfterEach
     void close() {
@@ -211,6 +214,37 @@ final class OverviewTest {
 
         assertThat(row("blog").at("/certificate/state").asText()).isEqualTo("ordering");
         assertThat(row("blog").path("certificate").has("message")).isFalse();
+    }
+
+    @Test
+    void aCertificateNamesTheApplicationsThatItServes() throws IOException {
+        offer("blog", ":443 blog.example.com/", ":443 www.example.com/");
+        offer("shop", ":443 shop.example.com/");
+        offer("plain", ":80 plain.example.com/");
+        Stream.of("*.example.com", "shop.example.com", "old.example.org")
+                .forEach(host -> asked.certificates.add(certificate(host, null)));
+
+        assertThat(certificates("filter= "))
+                .containsExactlyInAnyOrder(
+                        "*.example.com [\"blog\"]", "shop.example.com [\"shop\"]", "old.example.org []");
+    }
+
+    @Test
+    void theFilterOfCertificatesFindsTheWildcardAboveAName() throws IOException {
+        offer("blog", ":443 blog.example.com/");
+        asked.certificates.add(certificate("*.example.com", null));
+
+        assertThat(certificates("filter=Wiki.example.com")).hasSize(1);
+        assertThat(certificates("filter=blo")).hasSize(1);
+        assertThat(certificates("filter=a.wiki.example.com")).isEmpty();
+    }
+
+    private List<String> certificates(String filter) throws IOException {
+        return read("certificates", Access.READ, filter)
+                .path("certificates")
+                .valueStream()
+                .map(entry -> entry.path("name").asText() + " " + entry.path("applications"))
+                .toList();
     }
 
     private static CertificateStatus certificate(String host, Problem expiry) {

@@ -201,7 +201,7 @@ paths:
       parameters:
         - name: filter
           in: query
-          description: Text to search for in the names
+          description: Text to search for in the names and applications, or a name below a wildcard
           schema: {type: string}
         - name: limit
           in: query
@@ -533,6 +533,7 @@ components:
         not-after: {$ref: "#/components/schemas/Time"}
         problem: {type: string}
         note: {type: string, description: "A limit that is no problem, such as Only behind Cloudflare"}
+        applications: {type: array, items: {type: string}, description: The applications that it serves}
         load-balancers: {$ref: "#/components/schemas/Names"}
     Seed:
       type: object

@@ -100,11 +100,12 @@ paths:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [secured, https, totals, problem-count, problems, titles-version, matched, applications]
+                    required: [secured, https, local-https, totals, problem-count, problems, titles-version, matched, applications]
                     properties:
                       self: {type: string, description: The machine of the load balancer that answers}
                       secured: {type: boolean, description: Whether the cluster has a secret}
                       https: {enum: [acme, files, "off"]}
+                      local-https: {type: boolean, description: Whether local names are served over HTTPS}
                       changed: {$ref: "#/components/schemas/Time"}
                       totals:
                         allOf:
