@@ -58,7 +58,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Responses are written in chunks of this size, because each write is copied to off-heap memory. */
     static final int PIECE_BYTES = 64 * 1024;
 
-    /** Maximum size of a request body. */
+    /** Maximum size of a request body, unless its {@link Resource} has a limit of its own. */
     static final int MAX_BODY_BYTES = 256 * 1024;
 
     /**

@@ -133,7 +133,7 @@ final class AdminHandler {
         Map<String, String> headers = headers(request, path);
         URI query = everybody ? NO_QUERY : target;
         return new Admission(
-                reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
+                reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : page.maxBodyBytes(),
                 body -> page.responder()
                         .answer(new AdminRequest(
                                 method,

@@ -75,7 +75,12 @@ final class BuiltInPages {
     }
 
     private Page page(Resource resource) {
-        return new Page(resource.method(), resource.path(), resource.access(), request -> answer(resource, request));
+        return new Page(
+                resource.method(),
+                resource.path(),
+                resource.access(),
+                resource.maxBodyBytes(),
+                request -> answer(resource, request));
     }
 
     private HandlerResult answer(Resource resource, AdminRequest request) {

@@ -35,7 +35,7 @@ final class ConnectionLimits {
 
     /**
      * Maximum number of connections that are uploading a request body. Each may buffer up to {@link
-     * AdminConnection#MAX_BODY_BYTES} bytes.
+     * Resource#maxBodyBytes} bytes.
      */
     static final int MAX_RECEIVING = 16;
 

@@ -9,8 +9,14 @@ import java.util.concurrent.CompletableFuture;
  * @param method the HTTP method; a {@code GET} resource also answers HEAD requests
  * @param path the path template, such as {@code /api/v1/config/{kind}/{name}}; each variable matches one segment
  * @param access the required access level
+ * @param maxBodyBytes the size of the largest request body that is accepted
  */
-public record Resource(String method, String path, Access access, Handler handler) {
+public record Resource(String method, String path, Access access, int maxBodyBytes, Handler handler) {
+    /** Creates a resource with the usual limit for request bodies. */
+    public Resource(String method, String path, Access access, Handler handler) {
+        this(method, path, access, AdminConnection.MAX_BODY_BYTES, handler);
+    }
+
     /** Answers requests. Called on worker threads, so it must be thread-safe and may block for a few seconds. */
     @FunctionalInterface
     public interface Handler {

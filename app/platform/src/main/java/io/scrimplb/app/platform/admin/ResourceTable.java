@@ -22,8 +22,12 @@ final class ResourceTable {
                 .toList();
     }
 
-    /** An admin URL and its handler. See {@link Resource} for the meaning of the first three components. */
-    record Page(String method, String path, Access access, Responder responder) {}
+    /** An admin URL and its handler. See {@link Resource} for the meaning of the first four components. */
+    record Page(String method, String path, Access access, int maxBodyBytes, Responder responder) {
+        Page(String method, String path, Access access, Responder responder) {
+            this(method, path, access, AdminConnection.MAX_BODY_BYTES, responder);
+        }
+    }
 
     /** Handles a request. It is called on the event loop and must not block. */
     @FunctionalInterface

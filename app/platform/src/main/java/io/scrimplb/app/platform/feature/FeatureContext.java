@@ -193,10 +193,15 @@ public final class FeatureContext {
         return changing.stream()
                 .map(resource -> resource.method().equals("GET")
                         ? resource
-                        : new Resource(resource.method(), resource.path(), resource.access(), request -> {
-                            awaitCatchUp();
-                            return resource.handler().answer(request);
-                        }))
+                        : new Resource(
+                                resource.method(),
+                                resource.path(),
+                                resource.access(),
+                                resource.maxBodyBytes(),
+                                request -> {
+                                    awaitCatchUp();
+                                    return resource.handler().answer(request);
+                                }))
                 .toList();
     }
 
