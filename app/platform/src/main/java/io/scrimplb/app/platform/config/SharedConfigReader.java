@@ -162,17 +162,22 @@ public final class SharedConfigReader {
     public static ObjectNode parseYaml(String kind, String name, String text) {
         ProblemList found = new ProblemList();
         Optional<ConfigNode> parsed = new DocumentParser(kind + "/" + name, found).parse(text, true);
-        ObjectType type = typeOf(kind, name, found);
-        if (parsed.isPresent() && type != null) {
-            SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
-            reader.applications = new HashMap<>();
-            reader.read(kind, type, name, parsed.get(), 0, found);
-        }
+        parsed.ifPresent(document -> check(kind, name, document, found));
         if (!found.isEmpty()) {
             throw new IllegalArgumentException(
                     found.list().stream().map(Problem::toString).collect(Collectors.joining("\n")));
         }
         return (ObjectNode) ConfigJson.toJson(parsed.orElseThrow());
+    }
+
+    /** Reports the errors of a single document at the positions that its nodes have. */
+    public static void check(String kind, String name, ConfigNode document, ProblemList found) {
+        ObjectType type = typeOf(kind, name, found);
+        if (type != null) {
+            SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
+            reader.applications = new HashMap<>();
+            reader.read(kind, type, name, document, 0, found);
+        }
     }
 
     public Result result() {

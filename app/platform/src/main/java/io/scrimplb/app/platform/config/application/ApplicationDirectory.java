@@ -75,7 +75,7 @@ public final class ApplicationDirectory {
      */
     static final int MAX_FILE_BYTES = 128 * 1024;
     /** Maximum total size of the files. Anything larger would not fit in an announcement. */
-    static final int MAX_BYTES = WireLimits.MESSAGE_BYTES;
+    public static final int MAX_BYTES = WireLimits.MESSAGE_BYTES;
 
     /** Maximum number of warnings, since each warning is logged. */
     private static final int MAX_NOTES = 100;
@@ -295,6 +295,11 @@ public final class ApplicationDirectory {
         return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
     }
 
+    /** Returns whether a file with this name would be read, and would lie in the directory itself. */
+    public static boolean isFileName(String name) {
+        return FILE_NAME.matcher(name).matches() && name.chars().noneMatch(c -> c == '/' || Character.isISOControl(c));
+    }
+
     public Path path() {
         return directory;
     }
@@ -418,19 +423,13 @@ public final class ApplicationDirectory {
         Origin origin =
                 new Origin(Origin.Kind.FILE, file.toAbsolutePath().normalize().toString(), timeMillis);
         String name = file.toString();
-        String defaultName = defaultName(file).orElseThrow();
-        List<Values> decoded = new ArrayList<>();
         InlinedFiles inlined = InlinedFiles.within(directory, problems);
         // A file with only comments defines nothing. A blank one is an error, because it may be half written.
-        source.filter(text -> text.isBlank() || !DocumentParser.hasNoContent(text, DocumentParser.isYaml(name)))
+        List<Values> decoded = source.filter(
+                        text -> text.isBlank() || !DocumentParser.hasNoContent(text, DocumentParser.isYaml(name)))
                 .flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
-                .map(node -> Substitution.withoutEnvironment(problems).apply(node))
-                .map(inlined::apply)
-                .ifPresent(root ->
-                        decode(root, defaultName, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
-        new ApplicationChecks(problems).checkApplications(decoded);
-        decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
-        decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
+                .map(root -> decode(file, root, inlined, allowed, problems))
+                .orElse(List.of());
         if (!problems.isEmpty()) {
             List<Application> closed = decoded.stream()
                     .flatMap(values -> ApplicationSchema.placeholder(values).stream())
@@ -506,14 +505,36 @@ public final class ApplicationDirectory {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();
     }
 
-    private static void decode(ConfigNode root, String defaultName, SchemaReader reader, List<Values> decoded) {
+    /**
+     * Reports the errors that a file would have with this content, at the positions that the nodes have. Paths outside
+     * {@code allowed-dirs} do not count.
+     */
+    public void check(String fileName, ConfigNode content, ProblemList problems) {
+        decode(
+                directory.resolve(fileName),
+                content,
+                InlinedFiles.within(directory, problems),
+                AllowedDirs.ANY,
+                problems);
+    }
+
+    private List<Values> decode(
+            Path file, ConfigNode written, InlinedFiles inlined, AllowedDirs allowed, ProblemList problems) {
+        ConfigNode root =
+                inlined.apply(Substitution.withoutEnvironment(problems).apply(written));
+        String defaultName = defaultName(file).orElseThrow();
+        var reader = new SchemaReader(problems, ApplicationDirectory::typeOf);
         List<ConfigNode> nodes = root instanceof Sequence sequence ? sequence.elements() : List.of(root);
+        List<Values> decoded = new ArrayList<>();
         for (int i = 0; i < nodes.size(); i++) {
             String path = root instanceof Sequence ? "[" + i + "]" : "";
-            Optional<Values> values =
-                    reader.read(ApplicationSchema.APPLICATION, named(nodes.get(i), defaultName), path);
-            values.ifPresent(decoded::add);
+            reader.read(ApplicationSchema.APPLICATION, named(nodes.get(i), defaultName), path)
+                    .ifPresent(decoded::add);
         }
+        new ApplicationChecks(problems).checkApplications(decoded);
+        decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
+        decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
+        return decoded;
     }
 
     private static ConfigNode named(ConfigNode node, String defaultName) {
