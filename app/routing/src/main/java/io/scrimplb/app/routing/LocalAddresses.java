@@ -31,6 +31,9 @@ public final class LocalAddresses {
     private static final String LOCAL_TO = DocumentSchema.LOCAL_TO.name();
     private static final int MARK_DIGITS = 16;
 
+    /** A mark that matches no machine. It never replaces the marks that an address already has. */
+    public static final String ELSEWHERE = "elsewhere";
+
     /** @param unmarked the static backends that this load balancer had before documents were marked */
     private record Saved(Optional<String> id, List<String> unmarked) {}
 
@@ -55,10 +58,34 @@ public final class LocalAddresses {
         if (marks.isMissingNode()) {
             return saved().unmarked().contains(name);
         }
+        return isForEach(marks) || nameThisMachine(marks);
+    }
+
+    private static boolean isForEach(JsonNode marks) {
+        return List.of(marks.asText().split(" ")).contains(DocumentSchema.EACH_MACHINE);
+    }
+
+    private boolean nameThisMachine(JsonNode marks) {
         List<String> given = List.of(marks.asText().split(" "));
-        return given.contains(DocumentSchema.EACH_MACHINE)
-                || saved().id().filter(given::contains).isPresent()
+        return saved().id().filter(given::contains).isPresent()
                 || namespace().filter(given::contains).isPresent();
+    }
+
+    /**
+     * Returns a copy of a document that names no machine. This machine's addresses lose their marks, so that they come to
+     * mean the machine where the copy is saved. Those of other machines become {@link #ELSEWHERE}.
+     */
+    public ObjectNode withoutMarks(ObjectNode document) {
+        ObjectNode kept = Json.object();
+        document.path(LOCAL_TO).forEachEntry((address, marks) -> {
+            if (isForEach(marks)) {
+                kept.put(address, DocumentSchema.EACH_MACHINE);
+            } else if (!nameThisMachine(marks)) {
+                kept.put(address, ELSEWHERE);
+            }
+        });
+        ObjectNode copy = document.deepCopy();
+        return kept.isEmpty() ? copy.without(LOCAL_TO) : copy.set(LOCAL_TO, kept);
     }
 
     /**
@@ -72,7 +99,11 @@ public final class LocalAddresses {
         ObjectNode marks = Json.object();
         for (HostPort address : addresses(endpoints).toList()) {
             String key = address.toString();
-            JsonNode given = (document.path(LOCAL_TO).has(key) ? document : stored).path(LOCAL_TO);
+            JsonNode written = document.path(LOCAL_TO).path(key);
+            boolean keepsStored = written.isMissingNode()
+                    || (written.asText().equals(ELSEWHERE)
+                            && stored.path(LOCAL_TO).has(key));
+            JsonNode given = (keepsStored ? stored : document).path(LOCAL_TO);
             if (given.has(key)) {
                 marks.set(key, given.get(key));
             } else if (!known.contains(address) && mayBeLocal(address.host())) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.abuse.Bans;
+import io.scrimplb.app.access.abuse.ExportedBans;
 import io.scrimplb.app.access.abuse.SharedRateLimits;
 import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.access.auth.AuthContext;
@@ -24,6 +25,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
+import io.scrimplb.app.roles.balancer.ExportedTable;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.io.Json;
 import io.scrimplb.proxy.ProxyEngine;
@@ -101,6 +103,11 @@ public final class AccessModule implements FeatureModule {
                 // Call console.bind() first. It may add a login rule to the spec, and auth.bind() must see that rule to
                 // create a filter for it.
                 return auth.bind(console.bind(spec));
+            }
+
+            @Override
+            public List<ExportedTable> exportedTables() {
+                return List.of(new ExportedBans(bans));
             }
         });
         var lists = new ListFeature(balancer);

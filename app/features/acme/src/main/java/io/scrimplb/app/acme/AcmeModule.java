@@ -65,6 +65,7 @@ public final class AcmeModule implements FeatureModule {
         balancer.extend(local);
         var uploads = new UploadedCertificates(balancer, acme::uploadsChanged);
         balancer.extend(uploads);
+        balancer.extend(wildcards);
         balancer.add(FeatureGroup.ACME, uploads, wildcards, acme, local);
     }
 

@@ -111,6 +111,7 @@ public final class BalancerCore {
     private final CertificateRegistry certificates;
     private final ListenDefaults listen;
     private final TunnelLabels labels = new TunnelLabels();
+    private final LocalAddresses localAddresses;
     private final ActiveConfig config;
     private final Registry registry;
     private final ControlLoop control;
@@ -192,13 +193,14 @@ public final class BalancerCore {
         conditions.useRollouts(() -> control.status().registry().applications());
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
         proxy.addLocalEndpoints(local);
+        this.localAddresses = new LocalAddresses(files);
         this.config = new ActiveConfig(
                 watch,
                 listen,
                 control,
                 new CertificateFileWatcher(certificates),
                 local,
-                new LocalAddresses(files),
+                localAddresses,
                 () -> cluster.ownAddresses(admin.address()));
         config.rules()
                 .onEdit((before, after) -> control.execute(() -> losses.editing(
@@ -598,6 +600,10 @@ public final class BalancerCore {
     /** Returns the current configuration, which consists of the file and the shared documents. */
     public ActiveConfig config() {
         return config;
+    }
+
+    public LocalAddresses localAddresses() {
+        return localAddresses;
     }
 
     /** Returns the registry, which may be used only on the control thread or while a feature is being set up. */

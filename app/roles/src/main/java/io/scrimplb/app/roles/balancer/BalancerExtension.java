@@ -74,6 +74,11 @@ public interface BalancerExtension {
         return Optional.empty();
     }
 
+    /** Returns the extension's sections of the file that {@code scrimp config export} writes. */
+    default List<ExportedTable> exportedTables() {
+        return List.of();
+    }
+
     /** Returns whether the extension offers an application that has no explicit listen port. */
     default boolean usesDefaultPort() {
         return false;

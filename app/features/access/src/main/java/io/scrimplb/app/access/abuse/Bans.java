@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
@@ -269,6 +270,25 @@ public final class Bans implements Feature {
                                     .map(ban -> network + " is still banned as part of " + ban.network())));
             return written.thenApply(stored -> new Changed(stored, changed, warnings));
         });
+    }
+
+    /**
+     * Sets when the operator's bans of some networks end, even if that shortens them.
+     *
+     * @param ends the {@link Ban#untilSeconds} of each network
+     */
+    CompletableFuture<Replication> setEnds(Map<Network, Long> ends, String who) {
+        return worker.submit(() -> {
+                    log.info("{} changed the ban of {}", who, text(List.copyOf(ends.keySet())));
+                    List<Ban> decisions = new ArrayList<>();
+                    ends.forEach((network, until) -> {
+                        Ban lifted = store.decide(network, false, Optional.of(Duration.ZERO), UNBAN_MEMORY);
+                        long keep = Math.max(until, lifted.keepSeconds());
+                        decisions.add(new Ban(network, false, lifted.stampMillis(), until, keep));
+                    });
+                    return store.write(decisions);
+                })
+                .thenCompose(written -> written);
     }
 
     private CompletableFuture<Changed> change(Callable<CompletableFuture<Changed>> task) {

@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
+import io.scrimplb.app.roles.balancer.ExportedTable;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -70,7 +71,16 @@ public final class UploadedCertificates implements Feature, BalancerExtension {
     CompletableFuture<Replication> change(Optional<String> removed, Optional<CertificateSpec> added) {
         Map<String, String> secrets = new HashMap<>();
         removed.ifPresent(name -> secrets.put(name, ""));
-        added.ifPresent(spec -> secrets.put(spec.name(), Pem.of(spec.key()) + Pem.of(spec.chain())));
+        added.ifPresent(spec -> secrets.put(spec.name(), pem(spec)));
+        return put(secrets);
+    }
+
+    static String pem(CertificateSpec certificate) {
+        return Pem.of(certificate.key()) + Pem.of(certificate.chain());
+    }
+
+    /** Saves the {@link #pem} of each name, or removes the name if the text is empty. */
+    CompletableFuture<Replication> put(Map<String, String> secrets) {
         return table.put(stamp -> secrets.entrySet().stream()
                         .map(secret -> new Upload(secret.getKey(), secret.getValue(), stamp))
                         .toList())
@@ -108,6 +118,11 @@ public final class UploadedCertificates implements Feature, BalancerExtension {
             log.warn("the uploaded certificate {} {}; upload it again", upload.name(), e.getMessage());
             return Optional.empty();
         }
+    }
+
+    @Override
+    public List<ExportedTable> exportedTables() {
+        return List.of(new ExportedUploads(this, balancer.clock()));
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.KebabCase;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -28,6 +29,9 @@ final class WildcardResources {
     private static final Pattern TOKEN = Pattern.compile("[!-~]{1,1000}");
     private static final int REPLY_SECONDS = 9;
     private static final Logger log = LoggerFactory.getLogger(WildcardResources.class);
+
+    static final String ACCOUNT_RULE =
+            "the provider must be cloudflare, digitalocean or hetzner, and the token must be one word";
 
     record Account(Provider provider, String token) {}
 
@@ -58,10 +62,7 @@ final class WildcardResources {
 
     private Reply put(AdminRequest request) throws RequestRefusedException {
         String name = name(request);
-        Account account = account(request)
-                .orElseThrow(() -> new RequestRefusedException(
-                        422,
-                        "the provider must be cloudflare, digitalocean or hetzner, and the token must be one word"));
+        Account account = parse(request.text()).orElseThrow(() -> new RequestRefusedException(422, ACCOUNT_RULE));
         if (CertificateNames.isLocal(name)) {
             return Reply.text(422, name + " is a local name, which gets its certificates from the local CA");
         }
@@ -92,7 +93,7 @@ final class WildcardResources {
                 .map(known -> new Account(known.provider(), known.secret()))
                 .equals(Optional.of(account));
         return wildcards
-                .put(name, account.provider(), account.token())
+                .put(Map.of(name, account))
                 .thenApply(saved -> ReplicatedReply.text(saved, saved.message()))
                 .completeOnTimeout(
                         Reply.text(503, "the change has not been saved yet; try again"),
@@ -118,9 +119,10 @@ final class WildcardResources {
         }
     }
 
-    private static Optional<Account> account(AdminRequest request) throws RequestRefusedException {
+    /** Returns empty unless the JSON follows the {@link #ACCOUNT_RULE}. */
+    static Optional<Account> parse(String json) {
         try {
-            return Optional.of(Json.read(request.text(), Account.class))
+            return Optional.of(Json.read(json, Account.class))
                     .filter(account -> TOKEN.matcher(account.token()).matches())
                     .filter(account -> DnsProviderSchema.withToken(
                                     account.provider(), Optional.empty(), account.token())

@@ -1,18 +1,21 @@
 package io.scrimplb.app.acme.wildcard;
 
 import io.scrimplb.app.acme.sealed.NamedSecrets;
+import io.scrimplb.app.acme.wildcard.WildcardResources.Account;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
-import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.roles.balancer.BalancerCore;
+import io.scrimplb.app.roles.balancer.BalancerExtension;
+import io.scrimplb.app.roles.balancer.ExportedTable;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Saves the wildcards, and shares them with the other load balancers. Nothing is started until there is a wildcard. Thread-safe. */
-public final class Wildcards implements Feature {
+public final class Wildcards implements Feature, BalancerExtension {
     private final NamedSecrets<Wildcard> table;
 
     public Wildcards(BalancerCore balancer) {
@@ -42,9 +45,20 @@ public final class Wildcards implements Feature {
         return table.all();
     }
 
-    /** Replaces a wildcard on all load balancers, or removes it if the token is empty. */
-    CompletableFuture<Replication> put(String name, Provider provider, String token) {
-        return table.put(stamp -> List.of(new Wildcard(name, provider, token, stamp)));
+    /** Replaces wildcards on all load balancers, and removes those whose token is empty. */
+    CompletableFuture<Replication> put(Map<String, Account> accounts) {
+        return table.put(stamp -> accounts.entrySet().stream()
+                .map(entry -> new Wildcard(
+                        entry.getKey(),
+                        entry.getValue().provider(),
+                        entry.getValue().token(),
+                        stamp))
+                .toList());
+    }
+
+    @Override
+    public List<ExportedTable> exportedTables() {
+        return List.of(new ExportedWildcards(this));
     }
 
     @Override
