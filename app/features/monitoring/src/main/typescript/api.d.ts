@@ -39,6 +39,7 @@ declare namespace Api {
   type Invitation = Always<Described<'POST', 'invitations'>, 'command' | 'docker-command' | 'expires' | 'hosts'>;
   type LocalFile = With<Get<'local-applications/{name}'>, { keys?: Keys }>;
   type Machine = Get<'machines'>['machines'][number];
+  type NewToken = Always<Described<'POST', 'api-tokens'>, 'token' | 'expires'>;
   type Overview = With<Get<'overview'>, { applications: Application[]; totals: Totals }>;
   type Problem = Schemas['Problem'];
   type Request = Schemas['Request'];
@@ -87,6 +88,7 @@ declare namespace Api {
     replace?: string[];
     'replaced-hashes'?: Record<string, string>;
     'sleep-after'?: string;
+    state?: string;
   }
 
   /** The calls whose path has a variable, or whose answer is narrowed above. */
@@ -97,10 +99,12 @@ declare namespace Api {
     [call: `GET reference/${string}`]: Reference;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
     [call: `DELETE uploaded-certificates/${string}`]: UploadChange;
+    'GET applications': With<Get<'applications'>, { applications: Application[] }>;
     'GET certificates': Certificates;
     'GET events': With<Get<'events'>, { events: Event[] }>;
     'GET overview': Overview;
     'GET problems': Always<Get<'problems'>, 'count'>;
+    'POST api-tokens': NewToken;
     'POST invitations': Invitation;
   }
 

@@ -185,7 +185,8 @@ public final class MonitoringModule implements FeatureModule {
                 peers,
                 () -> routing.isSettled() && !alertConfig.get().webhooks().isEmpty());
         var overview = new Overview(fleet, spec, config::shared, () -> https(balancer));
-        var machines = new MachineResource(balancer.access(), fleet, balancer.conditions(), config::shared);
+        var machines = new MachineResource(
+                balancer.access(), fleet, balancer.conditions(), config::shared, balancer.control());
 
         var alerts = new AlertFeature(
                 new AlertSources(

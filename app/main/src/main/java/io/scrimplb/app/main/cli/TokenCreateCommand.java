@@ -42,11 +42,6 @@ final class TokenCreateCommand {
      * own and no longer needs the token.
      */
     private static final String JOIN_TTL = "1h";
-    /**
-     * Default lifetime of an API token. The lifetime is long because clients need the token for every request, not just
-     * once.
-     */
-    private static final String API_TTL = "90d";
 
     private final CommandContext context;
     private final CommandSpec spec;
@@ -90,7 +85,7 @@ final class TokenCreateCommand {
                 "--ttl",
                 "DURATION",
                 "How long the token is valid, such as 30m, 1h or 90d. Default: " + JOIN_TTL + " for a backend, "
-                        + API_TTL + " for others",
+                        + CredentialResources.API_TOKEN_TTL + " for others",
                 TokenFlags::ttl);
     }
 
@@ -166,7 +161,7 @@ final class TokenCreateCommand {
         Claims claims = access.isPresent() && access.get() != Access.ANNOUNCE ? Claims.UNLIMITED : claims();
         Instant end = Clock.systemUTC()
                 .instant()
-                .plus(TokenFlags.ttl(value(ttl, access.isPresent() ? API_TTL : JOIN_TTL)))
+                .plus(TokenFlags.ttl(value(ttl, access.isPresent() ? CredentialResources.API_TOKEN_TTL : JOIN_TTL)))
                 .truncatedTo(ChronoUnit.SECONDS);
         String token;
         try {

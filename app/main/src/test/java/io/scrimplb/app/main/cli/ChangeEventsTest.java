@@ -283,6 +283,10 @@ final class ChangeEventsTest {
         String registration = "{'token': '" + operatorToken("ci") + "'}";
         assertEvent("POST tokens", registration, "Token ci created by admin: role operator");
         assertNoEvent("POST tokens", registration);
+        assertEvent(
+                "POST api-tokens",
+                "{'name': 'grafana', 'role': 'viewer'}",
+                "Token grafana created by admin: role viewer");
         assertEvent("POST invitations", "{'name': 'web'}", "Invitation web created by admin: role backend");
         assertEvent("POST revocations", "{'name': 'ci'}", "ci revoked by admin");
         assertNoEvent("POST revocations", "{'name': 'unknown'}");

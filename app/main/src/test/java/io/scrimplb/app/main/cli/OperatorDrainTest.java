@@ -95,6 +95,16 @@ class OperatorDrainTest {
         assertThat(out.toString().lines()).containsExactly("draining: web-1 (saved on 2 of 2)");
     }
 
+    @Test
+    void namesTheApplicationsThatHaveNoOtherInstanceInService() {
+        answers.clear();
+        answers.add(endpoint("draining", 0, ""));
+
+        assertThat(run("--backend", "web-2")).isZero();
+
+        assertThat(out.toString()).contains("no other instance is in service: blog");
+    }
+
     /** Such as the old and the new version of an application. */
     @Test
     void drainsOnlyTheOneThatWasNamedOfSeveralBackendsOnAMachine() {
@@ -155,6 +165,7 @@ class OperatorDrainTest {
 
     @Test
     void waitsUntilEveryLoadBalancerHasItAndNothingIsInFlight() {
+        answers.add(endpoint("fit", 2, ""));
         answers.add(endpoint("draining", 0, ",\"load-balancers\":[\"lb-a\"]"));
         answers.add(endpoint("draining", 1, ""));
         answers.add(endpoint("draining", 0, ""));

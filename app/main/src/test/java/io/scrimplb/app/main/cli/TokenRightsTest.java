@@ -43,11 +43,63 @@ final class TokenRightsTest {
         String operator = balancer.command("token", "create", "--role", "operator", "--name", "ci");
 
         for (String call : List.of(
-                "POST invitations", "POST tickets", "POST reopenings", "POST unconfirmed-routes", "GET containers")) {
+                "POST invitations",
+                "POST api-tokens",
+                "POST tickets",
+                "POST reopenings",
+                "POST unconfirmed-routes",
+                "GET containers")) {
             String[] parts = call.split(" ", 2);
             assertThat(status(operator, parts[0], parts[1], "")).as(call).isEqualTo(403);
             assertThat(status(ADMIN_TOKEN, parts[0], parts[1], "")).as(call).isNotEqualTo(403);
         }
+    }
+
+    @Test
+    void aTokenFromTheApiHasItsRoleAndItsDomainsUntilItIsRevoked() throws Exception {
+        String viewer = created("{'name': 'prometheus', 'role': 'viewer'}");
+        String announcer = created("{'name': 'web', 'role': 'announcer', 'domains': 'a.test'}");
+        String site = "{\"port\": %d, \"domains\": \"%s\"}";
+
+        assertThat(Json.parse(balancer.send(viewer, "GET", "tokens", "").body()).path("tokens"))
+                .filteredOn(token -> token.path("own").asBoolean())
+                .extracting(token -> token.path("name").asText())
+                .containsExactly("prometheus");
+        assertThat(status(viewer, "POST", "revocations", "{\"name\": \"web\"}")).isEqualTo(403);
+        status(announcer, "PUT", "announcements/b", site.formatted(balancer.originPort(), "b.test"));
+        status(announcer, "PUT", "announcements/a", site.formatted(balancer.originPort(), "a.test"));
+        await().until(() -> balancer.status("") == 200);
+        assertThat(CommandedBalancer.status(balancer.port(), "b.test", "/", "")).isEqualTo(404);
+
+        balancer.command("revoke", "prometheus");
+        assertThat(status(viewer, "GET", "tokens", "")).isEqualTo(401);
+    }
+
+    @Test
+    void theApiCreatesNoTokenFromAnUnclearRequest() throws Exception {
+        for (String request : List.of(
+                "{'role': 'viewer'}",
+                "{'name': 'a'}",
+                "{'name': 'a b', 'role': 'viewer'}",
+                "{'name': 'admin', 'role': 'viewer'}",
+                "{'name': 'a', 'role': 'backend'}",
+                "{'name': 'a', 'role': 'viewer', 'ttl': 'soon'}",
+                "{'name': 'a', 'role': 'operator', 'domains': 'a.test'}",
+                "{'name': 'a', 'role': 'announcer', 'domain': 'a.test'}")) {
+            assertThat(status(ADMIN_TOKEN, "POST", "api-tokens", request.replace('\'', '"')))
+                    .as(request)
+                    .isEqualTo(400);
+        }
+        assertThat(Json.parse(balancer.send(ADMIN_TOKEN, "GET", "tokens", "").body())
+                        .path("tokens"))
+                .isEmpty();
+    }
+
+    private String created(String request) throws IOException {
+        return Json.parse(balancer.send(ADMIN_TOKEN, "POST", "api-tokens", request.replace('\'', '"'))
+                        .body())
+                .path("token")
+                .asText();
     }
 
     @Test

@@ -95,6 +95,13 @@ public final class Browser implements AutoCloseable {
         });
     }
 
+    void doubleClick(String css) {
+        until("double-click " + css, patience, () -> {
+            new Actions(driver).doubleClick(find(css)).perform();
+            return true;
+        });
+    }
+
     /** Clicks the first visible button whose text or label begins with this. If a dialog is open, only its buttons count. */
     public void press(String text) {
         until("press " + text, patience, () -> {

@@ -67,7 +67,8 @@ class ConsoleFormsIT {
         activate("Replace");
         browser.awaitText("#certificates", "*.example.com");
         assertThat(browser.text("#certificates")).doesNotContain("shop.example.com");
-        browser.awaitNoLine("#certificates", "blog.example.com");
+        browser.awaitNoLine("#certificates tr:has(.mark.warning)", "blog.example.com");
+        browser.awaitText("#certificates [data-heading='Used by']", "blog.example.com");
 
         activate("Remove…");
         browser.awaitText(DIALOG, "turns off HTTPS");

@@ -246,7 +246,7 @@ class BadInputTest {
                         "cluster-name: *other\n",
                         "1:15: YAML aliases (*name) are not supported; write out the value, and quote it if it"
                                 + " starts with *"),
-                arguments("port: [1\n", "2:1: not valid YAML: expected ',' or ']', but got the end of the file"),
+                arguments("port: [1\n", "1:7: not valid YAML: '[' has no closing ']'"),
                 arguments("port: \u0001\n", "1:1: not valid YAML: special characters are not allowed"),
                 arguments("port: 1\n---\nport: 2\n", "3:1: unexpected text after the end of the document; remove it"));
     }

@@ -17,7 +17,6 @@ import io.scrimplb.io.JsonLimits;
 import io.scrimplb.io.Lookalikes;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -33,21 +32,6 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 public final class DocumentParser {
     /** Limits the recursion. No useful file is nested this deep. */
     static final int MAX_DEPTH = 50;
-
-    /** Maps obscure messages of the YAML parser to clearer replacements. */
-    private static final Map<String, String> YAML_ERRORS = Map.of(
-            "mapping values are not allowed here",
-            "unexpected ':'; check the indentation, or put the value in quotes",
-            "expected <block end>",
-            "the indentation does not match the lines above",
-            "found character '\\t(TAB)'",
-            "unexpected tab; indent with spaces",
-            "found character",
-            "a value cannot start with this character; put the value in quotes",
-            "found unexpected end of stream",
-            "a string has no closing quote",
-            "could not find expected ':'",
-            "expected ':' after a key");
 
     private final String name;
     private final ProblemList problems;
@@ -234,23 +218,14 @@ public final class DocumentParser {
                                             : bad.getLocation().getLineNr()));
             return;
         }
-        // Use only the first line of the parser's message. The other lines quote the document, which may contain
-        // secrets.
-        String problem = Objects.toString(marked.getContext()).matches("while scanning an (alias|anchor)")
-                ? "found character"
-                : marked.getProblem().lines().findFirst().orElse("unreadable");
-        String message = YAML_ERRORS.entrySet().stream()
-                .filter(known -> problem.startsWith(known.getKey()))
-                .max(Comparator.comparingInt(known -> known.getKey().length()))
-                .map(Map.Entry::getValue)
-                .orElse(problem.replace("<stream end>", "the end of the file"));
-        Mark mark = marked.getProblemMark();
+        YamlMistake mistake = YamlMistake.of(marked, YamlTabs.toSpaces(source));
+        Mark mark = mistake.mark();
         problems.add(
                 mark == null
                         ? at(bad.getLocation())
                         : new ValueOrigin.InFile(name, mark.getLine() + 1, mark.getColumn() + 1),
                 "",
-                "not valid YAML: " + message + lookalikeNear(marked));
+                "not valid YAML: " + mistake.message() + lookalikeNear(marked));
     }
 
     /** The parser often notices a mistake only in the line after it. */

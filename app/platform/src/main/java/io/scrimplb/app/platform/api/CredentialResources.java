@@ -4,6 +4,7 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.ApiToken;
 import io.scrimplb.app.platform.admin.ApiTokens;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
@@ -15,10 +16,15 @@ import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.TokenFlags;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.store.ConfigStore;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.IssuedCredential;
 import io.scrimplb.io.IoErrorText;
@@ -46,17 +52,23 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
 public final class CredentialResources {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
+    /** The default lifetime of an API token. It is long, because a client needs the token for every request. */
+    public static final String API_TOKEN_TTL = "90d";
+
     /** In the host's network, the new member has the machine's name and address, and reaches all its containers. */
     private static final String DOCKER_RUN = "docker run -d --name scrimp --restart unless-stopped --stop-timeout 40"
             + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data -e "
             + Installation.CONTAINER_VARIABLE + "=scrimp scrimp-lb ";
 
+    private static final Logger log = LoggerFactory.getLogger(CredentialResources.class);
     private static final Duration WAIT = Duration.ofSeconds(10);
     private static final String DEFAULT_TTL = "1h";
 
@@ -77,6 +89,12 @@ public final class CredentialResources {
      */
     private record InvitationDefaults(boolean needsHost, Optional<String> host) {}
 
+    /** A request for an API token. Each value has the syntax of the corresponding flag of {@code scrimp token create}. */
+    private record TokenRequest(
+            Optional<String> name, Optional<String> role, Optional<String> ttl, Optional<String> domains) {}
+
+    private record CreatedToken(String token, Instant expires) {}
+
     /** A request to list a token that {@code scrimp token create} has signed. */
     @Json.EmptyIfMissing
     public record Registration(String token, String name) {}
@@ -92,8 +110,17 @@ public final class CredentialResources {
      * An entry in the list of tokens.
      *
      * @param kind {@code token}, {@code invitation}, {@code link} or {@code session}
+     * @param own whether the request was made with it
      */
-    public record Token(String id, String name, String kind, String role, Optional<Instant> expires, Claims limits) {}
+    public record Token(
+            String id,
+            String name,
+            String kind,
+            String role,
+            Instant created,
+            Optional<Instant> expires,
+            Claims limits,
+            boolean own) {}
 
     /**
      * The response for a new invitation.
@@ -130,6 +157,7 @@ public final class CredentialResources {
             "static-backends");
 
     private final AccessControl access;
+    private final ConfigStore store;
     private final Supplier<LoadedConfig> loaded;
     private final CertificateRegistry certificates;
     private final Supplier<Set<String>> ownHosts;
@@ -143,6 +171,7 @@ public final class CredentialResources {
      */
     public CredentialResources(
             AccessControl access,
+            ConfigStore store,
             Supplier<LoadedConfig> loaded,
             CertificateRegistry certificates,
             Supplier<Set<String>> ownHosts,
@@ -150,6 +179,7 @@ public final class CredentialResources {
             Supplier<CompletableFuture<?>> inForce) {
         this.inForce = inForce;
         this.access = access;
+        this.store = store;
         this.loaded = loaded;
         this.certificates = certificates;
         this.ownHosts = ownHosts;
@@ -158,7 +188,8 @@ public final class CredentialResources {
 
     public List<Resource> resources() {
         return List.of(
-                new Resource("GET", TOKENS, Access.READ, request -> tokens()),
+                new Resource("GET", TOKENS, Access.READ, this::tokens),
+                post("/api/v1/api-tokens", this::createToken),
                 post(TOKENS, this::register),
                 new Resource("GET", INVITATIONS + "/defaults", Access.READ, request -> Reply.jsonLine(200, defaults())),
                 post(INVITATIONS, this::invite),
@@ -168,15 +199,15 @@ public final class CredentialResources {
 
     @FunctionalInterface
     private interface Operation {
-        CompletableFuture<Reply> run(AdminRequest request) throws RequestRefusedException, SecretException;
+        CompletableFuture<Reply> run(AdminRequest request)
+                throws RequestRefusedException, SecretException, ExecutionException, TimeoutException,
+                        InterruptedException;
     }
 
     private Resource post(String path, Operation operation) {
         return new Resource("POST", path, Access.OPERATE, request -> {
             try {
-
                 return TimeLimit.await(operation.run(request), WAIT);
-
             } catch (IllegalArgumentException | SecretException e) {
                 return Reply.text(400, String.valueOf(e.getMessage()));
             } catch (ExecutionException e) {
@@ -213,18 +244,45 @@ public final class CredentialResources {
         throw new IOException(failed);
     }
 
-    private Reply tokens() {
-        List<Token> tokens = new ArrayList<>();
-        for (IssuedCredential issued : access.directory().tokens()) {
-            String kind = switch (issued.kind()) {
-                case INVITATION -> "invitation";
-                case TICKET -> "link";
-                case SESSION -> "session";
-                default -> "token";
-            };
-            tokens.add(new Token(issued.id(), issued.name(), kind, issued.role(), issued.expires(), issued.claims()));
-        }
+    private Reply tokens(AdminRequest request) {
+        String own = request.caller().credential().id();
+        List<Token> tokens = access.directory().tokens().stream()
+                .map(issued -> new Token(
+                        issued.id(),
+                        issued.name(),
+                        issued.kindLabel(),
+                        issued.role(),
+                        issued.created().truncatedTo(ChronoUnit.SECONDS),
+                        issued.expires(),
+                        issued.claims(),
+                        issued.id().equals(own)))
+                .toList();
         return Reply.jsonLine(200, new Tokens(tokens));
+    }
+
+    /** Creates a token for the admin API. The holder of such a token is refused, who could otherwise outlast it. */
+    private CompletableFuture<Reply> createToken(AdminRequest request) throws RequestRefusedException {
+        if (!request.caller().ownsProcess()) {
+            throw new RequestRefusedException(
+                    403, "creating a token requires the admin-token or the link from 'scrimp console'");
+        }
+        TokenRequest body = request.exactJson(TokenRequest.class);
+        Access role = body.role()
+                .flatMap(Access::ofRole)
+                .orElseThrow(() -> new IllegalArgumentException("the role must be operator, viewer or announcer"));
+        if (role != Access.ANNOUNCE && body.domains().isPresent()) {
+            throw new IllegalArgumentException("domains can be restricted only for an announcer");
+        }
+        Claims claims = role == Access.ANNOUNCE
+                ? TokenFlags.claims(body.domains(), Optional.empty(), Optional.empty())
+                : Claims.UNLIMITED;
+        Instant end = Instant.now()
+                .plus(TokenFlags.ttl(body.ttl().orElse(API_TOKEN_TTL)))
+                .truncatedTo(ChronoUnit.SECONDS);
+        var token = new ApiToken(body.name().orElse(""), role, claims, end);
+        return access.createToken(token)
+                .thenApply(made -> ReplicatedReply.of(made.replication(), new CreatedToken(made.result(), end))
+                        .withChange(created("Token", token.name(), role.role())));
     }
 
     /**
@@ -422,17 +480,32 @@ public final class CredentialResources {
                 .orElseGet(() -> Reply.message("the token is already listed")));
     }
 
-    private CompletableFuture<Reply> revoke(AdminRequest request) throws RequestRefusedException {
+    private CompletableFuture<Reply> revoke(AdminRequest request)
+            throws RequestRefusedException, ExecutionException, TimeoutException, InterruptedException {
         String name = request.json(Revocation.class).name();
         if (name.isEmpty()) {
             throw new IllegalArgumentException("specify what to revoke, as in {\"name\": \"web1\"}");
         }
-        return access.revoke(name)
-                .thenCompose(this::whenInForce)
-                .thenApply(done -> ReplicatedReply.of(
-                                done.replication(),
-                                new Revoked(done.result().what(), done.result().rotated()))
-                        .withChange(revoked(done.result())));
+        var done = TimeLimit.await(access.revoke(name).thenCompose(this::whenInForce), WAIT);
+        AccessControl.Revoked revoked = done.result();
+        revoked.freedNames()
+                .forEach(machine -> endDrain(machine, request.caller().author()));
+        return CompletableFuture.completedFuture(
+                ReplicatedReply.of(done.replication(), new Revoked(revoked.what(), revoked.rotated()))
+                        .withChange(revoked(revoked)));
+    }
+
+    /** A drain goes by the name, so it would otherwise keep the next machine with that name out of service. Blocks. */
+    private void endDrain(String machine, String author) {
+        if (!store.current().contents(DocumentSchema.MEMBERS).containsKey(machine)) {
+            return;
+        }
+        var key = new DocumentKey(DocumentSchema.MEMBERS, machine);
+        try {
+            store.save(new Edit(key, Optional.empty(), Optional.empty(), author, "drain ended by its revocation"));
+        } catch (StoreException e) {
+            log.warn("the next machine named {} will start out drained, because {}", machine, e.getMessage());
+        }
     }
 
     private static Change revoked(AccessControl.Revoked revoked) {

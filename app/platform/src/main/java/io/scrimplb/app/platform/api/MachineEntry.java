@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param id the credential ID, used to revoke access; empty if unknown
  * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
  * @param service the service state set by an operator
+ * @param applications the names of its first few applications; for an absent machine, those that it last announced
  * @param shownWith if this is a backend, the name of the load balancer on the same machine
  * @param lastSeen the departure time of an absent machine
  */
@@ -28,6 +29,8 @@ public record MachineEntry(
         String host,
         boolean self,
         String service,
+        int applicationCount,
+        List<String> applications,
         @JsonUnwrapped Optional<Activity> activity,
         Optional<String> shownWith,
         Optional<Instant> lastSeen) {
@@ -50,7 +53,6 @@ public record MachineEntry(
     /**
      * The current activity of a connected machine.
      *
-     * @param applications the names of its first few applications
      * @param path how requests reach the machine: {@code tunnel}, {@code local} or {@code direct}
      * @param commands how commands are run there, if the machine has said so
      * @param cpu the CPU utilization, from 0 to 1
@@ -58,8 +60,6 @@ public record MachineEntry(
      */
     public record Activity(
             String member,
-            int applicationCount,
-            List<String> applications,
             Optional<String> path,
             Optional<String> version,
             Optional<Commands> commands,

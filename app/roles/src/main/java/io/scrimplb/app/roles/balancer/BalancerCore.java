@@ -365,6 +365,7 @@ public final class BalancerCore {
         return Feature.onOpen(to -> {
             var api = new CredentialResources(
                     access,
+                    store(),
                     config::loaded,
                     certificates,
                     () -> control.status().registry().ownHosts(),

@@ -159,15 +159,20 @@ record Candidate(
 
     /** Returns whether every request is redirected or refused, so that there is nothing to protect. */
     boolean onlyRedirects() {
-        return settings.filters().stream().anyMatch(RespondSpec.class::isInstance)
+        return alwaysResponds()
                 && settings.filters().stream()
                         .allMatch(filter -> !(filter.unconditional() instanceof RespondSpec answer)
                                 || answer.status() >= FIRST_REDIRECT_STATUS);
     }
 
+    /** Returns whether a filter responds to every request, so that its endpoints get none. */
+    boolean alwaysResponds() {
+        return settings.filters().stream().anyMatch(RespondSpec.class::isInstance);
+    }
+
     /** Returns whether a filter responds to the requests, in place of an endpoint. */
     boolean onlyResponds() {
-        return addresses.isEmpty() && settings.filters().stream().anyMatch(RespondSpec.class::isInstance);
+        return addresses.isEmpty() && alwaysResponds();
     }
 
     boolean answers() {

@@ -37,6 +37,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -61,6 +62,8 @@ final class Listeners {
 
     /** @param plain whether the route is served, and not redirected, on the port that redirects to HTTPS */
     private record Target(String upstream, boolean plain) {}
+
+    private static final int HTTP_PORT = 80;
 
     private final RegistryPolicy policy;
     private final ClaimPolicy claims;
@@ -289,6 +292,38 @@ final class Listeners {
                 .map(Map.Entry::getKey)
                 .sorted(Route.ORDER)
                 .toList();
+    }
+
+    /**
+     * Returns the application that answers a URL, after any redirect to HTTPS. Local names count as if the root of their
+     * CA had been fetched.
+     *
+     * @param port empty for the standard port of the scheme, or the one that this load balancer uses in its place
+     */
+    Optional<String> applicationAt(boolean https, String host, OptionalInt port, String path) {
+        int number = port.orElseGet(() -> standardPort(https));
+        if (!https && isEncrypted(number)) {
+            return Optional.empty();
+        }
+        Map<Route, Target> table = https && !isEncrypted(number) ? localHttps : routes;
+        Optional<Target> target = RouteAssignment.enclosing(new Route(Route.Kind.HTTP, number, host, path)).stream()
+                .map(table::get)
+                .filter(Objects::nonNull)
+                .findFirst();
+        return !https && tls.redirects(number) && target.filter(Target::plain).isEmpty()
+                ? applicationAt(true, host, OptionalInt.of(tls.httpsPort()), path)
+                : target.map(Target::upstream);
+    }
+
+    private int standardPort(boolean https) {
+        int standard = https ? ListenerTlsPolicy.HTTPS_PORT : HTTP_PORT;
+        if (listeners.containsKey(ListenPort.tcp(standard))) {
+            return standard;
+        }
+        if (https) {
+            return tls.httpsPort();
+        }
+        return tls.on() ? tls.redirectPort().orElse(standard) : claims.defaultListenPort();
     }
 
     boolean isEncrypted(int port) {

@@ -104,6 +104,8 @@ public final class Plan {
                         || lacksDefaults(name)
                         || admitsLostProxy(name));
 
+        new RedirectLoops(routes, listeners).report(applications.values(), findings);
+
         statuses = describeApplications();
         problems = findings.all();
         closedRoutes = new ClosedRoutes(decisions, settings.policy().claims().tls()).describe();
@@ -403,10 +405,12 @@ public final class Plan {
     private ApplicationStatus describe(MergedApplication application) {
         List<EndpointStatus> endpoints = new ArrayList<>();
         for (Candidate member : application.members()) {
-            if (member.onlyResponds()) {
+            // Behind a redirect, a server gets no requests, so its state says nothing about the application.
+            if (member.onlyResponds() || application.first().alwaysResponds()) {
                 endpoints.add(describe(member, null));
+            } else {
+                member.endpoints().forEach(address -> endpoints.add(describe(member, address)));
             }
-            member.endpoints().forEach(address -> endpoints.add(describe(member, address)));
         }
         endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));
         Candidate first = application.first();

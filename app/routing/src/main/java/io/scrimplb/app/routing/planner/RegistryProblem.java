@@ -258,6 +258,12 @@ public enum RegistryProblem implements ProblemCode {
     PLAIN_HTTP_ON_OTHER_PORT(ignored(
             "The setting plain-http has no effect, because the application is not served at port {port}.",
             "Remove its listen-port.")),
+    REDIRECT_LOOP(error(
+            Subject.APPLICATION,
+            "{name} redirects to itself",
+            "The redirect of {url} leads back to the same application, so browsers would go round in circles.",
+            "Redirect to another domain or path, or take the target out of the domains of this application. The"
+                    + " redirect from HTTP to HTTPS needs no setting.")),
     PLAIN_HTTP_WITHOUT_REDIRECT(ignored(
             "The setting plain-http has no effect, because no port redirects to https.",
             "Set https-redirect-port on the load balancer.")),

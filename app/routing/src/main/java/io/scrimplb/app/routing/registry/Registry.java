@@ -57,7 +57,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -303,6 +305,17 @@ public final class Registry {
     }
 
     // ---- Members
+
+    /** Returns the names of the applications that absent members last announced, by the name of their machine. */
+    public Map<String, SortedSet<String>> applicationsOfAbsent() {
+        return members.absent()
+                .collect(Collectors.groupingBy(
+                        known -> KnownMember.nameOf(known.member()),
+                        Collectors.flatMapping(
+                                known -> known.announcement().applications().stream()
+                                        .map(Application::name),
+                                Collectors.<String, SortedSet<String>>toCollection(TreeSet::new))));
+    }
 
     public ViewOutcome applyView(ClusterView view) {
         List<MemberChange> changes = members.apply(view);

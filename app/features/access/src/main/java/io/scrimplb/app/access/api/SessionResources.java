@@ -16,11 +16,13 @@ import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -84,8 +86,10 @@ public final class SessionResources {
     /** A request for a {@link Link}. The default role is {@code operator}. */
     public record LinkRequest(Optional<String> role) {}
 
+    /** @param device the browser and its system, such as "Firefox on Linux" */
     private record Login(
             @Nullable String ticket,
+            Optional<String> device,
             @Nullable String user,
             @Nullable String password) {}
 
@@ -201,7 +205,7 @@ public final class SessionResources {
     private CompletableFuture<Reply> logIn(AdminRequest request) throws IOException {
         Login body = request.json(Login.class);
         if (body.ticket() != null) {
-            return sessions.redeem(body.ticket())
+            return sessions.redeem(body.ticket(), describeDevice(body.device(), request.client()))
                     .thenApply(session -> session.map(this::begun)
                             .orElseGet(() ->
                                     unauthorized("this link has already been used or has expired; run 'scrimp console'"
@@ -238,6 +242,13 @@ public final class SessionResources {
                     case WRONG -> now(wrong);
                     case TOO_MANY, BUSY -> now(TOO_MANY);
                 });
+    }
+
+    /** A client on loopback has come through an SSH tunnel, so its address tells nothing. */
+    private static String describeDevice(Optional<String> device, InetAddress client) {
+        String name =
+                device.filter(text -> text.matches("[A-Za-z][A-Za-z ]{0,39}")).orElse(ApiToken.CONSOLE);
+        return client.isLoopbackAddress() ? name : name + " at " + IpLiteral.toHost(client);
     }
 
     private static Reply unauthorized(String why) {

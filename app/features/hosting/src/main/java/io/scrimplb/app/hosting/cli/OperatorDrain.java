@@ -5,11 +5,13 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.api.ConfigResources;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.ProcessApi;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.io.Json;
@@ -34,6 +36,10 @@ final class OperatorDrain {
     private static final String COMMENT = "?comment=scrimp+drain";
     private static final long POLL_MILLIS = 200;
     private static final Set<String> OUT_OF_SERVICE = Set.of("draining", "disabled");
+    /** The states in which an endpoint takes requests, at once or after a wait. */
+    private static final Set<String> AVAILABLE = Set.of("fit", "sleeping", "held", "unchecked");
+
+    private static final int MAX_NAMED = 10;
 
     /**
      * The fields of {@code /api/v1/applications} that matter for a drain.
@@ -120,9 +126,33 @@ final class OperatorDrain {
                     + " are drained together, so one cannot be put back into service alone; use --undo"
                     + " with --backend " + QuotedText.forShell(host));
         }
+        List<String> goingDown = undo ? List.of() : withoutOtherEndpoint();
         JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
         out.println((undo ? "in service again: " : "draining: ") + what() + " ("
                 + ProcessApi.bind(saved, ReplicatedReply.class).message() + ")");
+        if (!goingDown.isEmpty()) {
+            out.println("down until you undo this, because no other instance is in service: "
+                    + Problem.listed(goingDown, MAX_NAMED));
+        }
+    }
+
+    /** Returns the applications that only the endpoints of this drain serve. */
+    private List<String> withoutOtherEndpoint() {
+        return applications().applications().stream()
+                .filter(candidate -> application.isEmpty() || application.get().equals(candidate.name()))
+                .filter(this::dependsOnTarget)
+                .map(Application::name)
+                .toList();
+    }
+
+    private boolean dependsOnTarget(Application candidate) {
+        List<Endpoint> available = candidate.endpoints().stream()
+                .filter(endpoint -> AVAILABLE.contains(endpoint.state()))
+                .toList();
+        return !available.isEmpty()
+                && available.stream()
+                        .allMatch(endpoint -> handles.contains(endpoint.member())
+                                && !endpoint.address().equals(EndpointStatus.RESPONDS));
     }
 
     private boolean isDrainedAsAWhole(String member) {

@@ -12,11 +12,14 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.store.credentials.AccessControl;
 import io.scrimplb.app.platform.store.credentials.MemberListing;
 import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -25,6 +28,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +36,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
@@ -42,21 +48,16 @@ public final class MachineResource implements Feature, AnnouncementEvents {
     /** Maximum number of application names listed per machine. */
     private static final int MAX_APPLICATIONS = 10;
 
+    private static final Duration WAIT = Duration.ofSeconds(2);
+
     /** A summary of the applications that one member serves. */
     private static final class Offered {
-        private final List<String> first = new ArrayList<>();
-        private String last = "";
-        private int count;
+        private final SortedSet<String> names = new TreeSet<>();
         private boolean tunnelled;
         private boolean remote;
 
         void add(String application, EndpointStatus endpoint) {
-            if (!application.equals(last)) {
-                last = application;
-                if (count++ < MAX_APPLICATIONS) {
-                    first.add(application);
-                }
-            }
+            names.add(application);
             tunnelled |= endpoint.isInTunnel();
             remote |= !endpoint.address().equals(EndpointStatus.RESPONDS);
         }
@@ -66,6 +67,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
     private final FleetView fleet;
     private final MemberConditions conditions;
     private final Supplier<SharedConfig> shared;
+    private final RegistryAccess control;
 
     /** The Scrimp LB version of each backend, keyed by member ID. */
     private final Map<String, String> versions = new ConcurrentHashMap<>();
@@ -74,11 +76,16 @@ public final class MachineResource implements Feature, AnnouncementEvents {
     private final Map<String, Launcher> launchers = new ConcurrentHashMap<>();
 
     public MachineResource(
-            AccessControl access, FleetView fleet, MemberConditions conditions, Supplier<SharedConfig> shared) {
+            AccessControl access,
+            FleetView fleet,
+            MemberConditions conditions,
+            Supplier<SharedConfig> shared,
+            RegistryAccess control) {
         this.access = access;
         this.fleet = fleet;
         this.conditions = conditions;
         this.shared = shared;
+        this.control = control;
     }
 
     @Override
@@ -117,6 +124,10 @@ public final class MachineResource implements Feature, AnnouncementEvents {
         Map<String, String> balancersByBackend = balancersByBackend(status.members());
         List<MachineEntry> machines = new ArrayList<>();
         List<MemberListing> listings = access.directory().members();
+        Map<String, SortedSet<String>> ofAbsent =
+                listings.stream().allMatch(listing -> listing.present().isPresent())
+                        ? Map.of()
+                        : TimeLimit.awaitOrElse(control.ask(Registry::applicationsOfAbsent), WAIT, Map.of());
         for (MemberListing listing : listings) {
             Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
             String host = member.map(MemberStatus::host).orElse(listing.name());
@@ -124,6 +135,8 @@ public final class MachineResource implements Feature, AnnouncementEvents {
             Optional<InetSocketAddress> address =
                     member.map(MemberStatus::address).or(() -> listing.present().map(Member::address));
             boolean away = listing.present().isEmpty();
+            Offered own = offered.getOrDefault(handle, new Offered());
+            SortedSet<String> applications = away ? ofAbsent.getOrDefault(host, new TreeSet<>()) : own.names;
             // The console normally shows one row per machine. A process gets a separate row if it needs its own Revoke
             // button (if limited) or a warning about an outdated secret.
             boolean needsOwnRow = !listing.claims().allowsAllRoutes() || !listing.hasPresentSecret();
@@ -139,8 +152,9 @@ public final class MachineResource implements Feature, AnnouncementEvents {
                     host,
                     member.filter(MemberStatus::self).isPresent(),
                     shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),
-                    member.map(
-                            present -> activity(present, offered.getOrDefault(handle, new Offered()), loadBalancers)),
+                    applications.size(),
+                    applications.stream().limit(MAX_APPLICATIONS).toList(),
+                    member.map(present -> activity(present, own, loadBalancers)),
                     Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)),
                     Optional.ofNullable(away ? departures.get(host) : null)));
         }
@@ -167,8 +181,6 @@ public final class MachineResource implements Feature, AnnouncementEvents {
         var load = conditions.hostLoad(member.id());
         return new MachineEntry.Activity(
                 member.handle(),
-                offered.count,
-                offered.first,
                 path(member, offered),
                 own.map(HostReport.Entry::version).or(() -> Optional.ofNullable(versions.get(member.id()))),
                 Optional.ofNullable(launchers.get(member.id())).map(MachineEntry.Commands::of),

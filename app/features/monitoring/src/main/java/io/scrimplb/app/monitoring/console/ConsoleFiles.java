@@ -64,6 +64,7 @@ public final class ConsoleFiles {
             script("requests.js"),
             script("events.js"),
             script("lists.js"),
+            script("tokens.js"),
             script("charts.js"),
             script("flow.js"),
             Map.entry("console.css", new ConsoleFile(STYLE, "console.css")),

@@ -36,39 +36,57 @@ const outOfService = {
 };
 
 /**
- * @param {string} application
- * @param {Api.Endpoint} endpoint
- */
-export function drain(application, endpoint) {
-  change({
-    ...outOfService,
-    title: `Take ${instanceName(endpoint)} out of service?`,
-    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.
-      If no instance is left, clients get 503.`,
-    step: ({ state }) => ({
-      ...ofEndpoint(application, endpoint, { state }),
-      comment: `${instanceName(endpoint)} ${participle(state)}`,
-      done: `${instanceName(endpoint)} was taken out of service`,
-    }),
-  });
-}
-
-/**
  * For an action that has to read something before it can ask.
  *
  * @template {unknown[]} Values
- * @param {(...values: Values) => Promise<void>} action
+ * @param {(...values: Values) => Promise<unknown>} action
  * @returns {(...values: Values) => Promise<unknown>}
  */
 function reading(action) {
   return (...values) => action(...values).catch(notifyFailure);
 }
 
+/** @type {Api.Endpoint['state'][]} the states in which an endpoint takes requests, at once or after a wait */
+const AVAILABLE = ['fit', 'sleeping', 'held', 'unchecked'];
+const MOST_NAMED = 10; // applications in a warning
+
+/**
+ * Warns of the applications that have no other instance in service than some endpoints.
+ *
+ * @param {(endpoint: Api.Endpoint, application: string) => boolean} isDrained
+ */
+export async function outageWarning(isDrained) {
+  const { applications } = await read('applications');
+  const titles = applications
+    .filter(({ name, endpoints }) => {
+      const available = endpoints.filter(({ state }) => AVAILABLE.includes(state));
+      return available.length > 0 && available.every(one => isDrained(one, name));
+    })
+    .map(titleOf);
+  const named = titles.slice(0, MOST_NAMED);
+  if (titles.length > named.length) named.push(plural(titles.length - named.length, 'other'));
+  return titles.length > 0 && `${list(named)} will go down, because no other instance is in service.`;
+}
+
+export const drain = reading(async (/** @type {string} */ application, /** @type {Api.Endpoint} */ endpoint) =>
+  change({
+    ...outOfService,
+    title: `Take ${instanceName(endpoint)} out of service?`,
+    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.`,
+    warning: await outageWarning((one, name) => name === application && one.address === endpoint.address),
+    step: ({ state }) => ({
+      ...ofEndpoint(application, endpoint, { state }),
+      comment: `${instanceName(endpoint)} ${participle(state)}`,
+      done: `${instanceName(endpoint)} was taken out of service`,
+    }),
+  }),
+);
+
 /** Drains the endpoint that a problem blames. */
 export const drainAt = reading(async (/** @type {string} */ application, /** @type {string} */ address) => {
   const endpoint = (await read(applicationPath(application))).endpoints.find(one => one.address === address);
   if (!endpoint) throw new Error('This instance is gone.');
-  drain(application, endpoint);
+  await drain(application, endpoint);
 });
 
 /** Puts an endpoint back, or its machine if that was taken out as a whole. */
@@ -109,42 +127,51 @@ export function weigh(application, endpoint) {
 }
 
 /**
- * @param {Api.Machine} machine
- * @param {Api.Problem[]} problems those of the cluster. An application that is in trouble may need this machine even if
- *   it has other endpoints
+ * Whether two entries have one name although they are different machines, as with a provider's default host name.
+ *
+ * @type {(one: Api.Machine, other: Api.Machine) => boolean}
  */
-export function drainMachine(machine, problems) {
-  const troubled = (machine.applications ?? []).filter(name =>
-    problems.some(({ subject }) => subject.kind === 'application' && subject.name === name),
-  );
-  const warning = troubled.length ? ` First check the problems of ${list(troubled.map(titleOf))}.` : '';
+const areNamesakes = (one, other) =>
+  one.host === other.host &&
+  Boolean(one.member && other.member) &&
+  one['ip-address'] !== other['ip-address'] &&
+  (one.path !== 'local' || other.path !== 'local');
+
+/** A document with the name of a machine would drain its namesakes too, so such a machine is drained by its process. */
+export const drainMachine = reading(async (/** @type {Api.Machine} */ machine) => {
+  const { name, host, member } = machine;
+  const hasNamesake = (await read('machines')).machines.some(other => areNamesakes(machine, other));
+  const limit = hasNamesake
+    ? ` Another machine is also named ${name}, so this lasts only until this one restarts.`
+    : '';
   change({
     ...outOfService,
-    title: `Take ${machine.name} out of service?`,
-    text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${warning}`,
+    title: `Take ${name} out of service?`,
+    text: `Requests in flight are allowed to finish.${limit}`,
+    warning: await outageWarning(one => one.machine === host && (!hasNamesake || one.member === member)),
     step: ({ state }) => ({
-      document: `members/${machine.host}`,
+      document: `members/${hasNamesake ? member : host}`,
       method: 'PUT',
       body: { state },
       comment: participle(state),
-      done: `${machine.name} was taken out of service`,
+      done: `${name} was taken out of service`,
     }),
   });
-}
+});
 
-/** @param {Api.Machine} machine */
-export function enableMachine(machine) {
+export const enableMachine = reading(async (/** @type {Api.Machine} */ { name, host, member }) => {
+  const isOwn = member && (await readDocument(`members/${member}`)).content?.state;
   change({
-    title: `Put ${machine.name} back into service?`,
+    title: `Put ${name} back into service?`,
     action: 'Put back',
     step: () => ({
-      document: `members/${machine.host}`,
+      document: `members/${isOwn ? member : host}`,
       method: 'DELETE',
       comment: 'put back',
-      done: `${machine.name} is back in service`,
+      done: `${name} is back in service`,
     }),
   });
-}
+});
 
 const POLICIES = [
   ['own', 'the instance chosen by the configured policy'],

@@ -2,7 +2,7 @@
 import { applicationPath, read } from './api.js';
 import { write } from './changes.js';
 import { quoted } from './format.js';
-import { Invitation, Progress } from './machines.js';
+import { Invitation, Joining, Progress } from './machines.js';
 import { applicationOf, Problems } from './overview.js';
 import { addArguments, composeLabels } from './remote-command.js';
 import { listOf, machineKey } from './settings.js';
@@ -140,7 +140,7 @@ export function Command({ wanted, machine: key, invitation, former, machines: be
     html`
       <${Invitation} ...${invitation} command=${invitation.command + (wanted.container ? ' --docker' : '')} />
       <p>When the machine has joined, this page shows the command that adds ${title}.</p>
-      <${Progress} waiting="Waiting for the machine…" />`;
+      <${Joining} invitation=${invitation} />`;
   const adding = machine && !machine.self && !hasArrived;
   const where = machine?.self ? 'this machine' : (machine?.name ?? 'the new machine');
   if (removal.isOutdated)

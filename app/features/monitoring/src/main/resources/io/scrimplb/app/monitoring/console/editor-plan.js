@@ -218,7 +218,9 @@ async function localAddressStep({ name, place, target }, start, keys) {
   if (!(await read(`address-scope?${query}`)).local) return null;
   if (!(await read('session')).owner) {
     if (start.machines.filter(machine => machine.role !== 'backend').length < 2) return null;
-    throw new Error(`${target} is a different server on each load balancer. Run 'scrimp add' on its machine.`);
+    throw new Error(
+      `${target} is a different server on each load balancer. Run 'scrimp add NAME=PORT,DOMAIN' on its machine.`,
+    );
   }
   const revision = start.document?.revision?.replaceAll('"', '');
   return start.document

@@ -1,5 +1,5 @@
-// The pages of certificates, tokens and bans.
-import { renew, revoke } from './actions.js';
+// The pages of certificates and bans.
+import { renew } from './actions.js';
 import { send, withQuery } from './api.js';
 import { ask, change, remarksOf } from './changes.js';
 import { ApplicationTags, needsWildcard } from './facts.js';
@@ -47,7 +47,7 @@ const SOURCES = { acme: 'Automatic', file: 'File', 'local-ca': 'Local CA', 'self
  * @template Answer, Row
  * @param {ListProps<Answer, Row> & Omit<TableProps<Row>, 'rows'>} props
  */
-function List({ id, resource, rows, more, ...table }) {
+export function List({ id, resource, rows, more, ...table }) {
   const { data } = resource;
   return html`
     <section class="card" id=${id} aria-label="All ${id}">
@@ -208,43 +208,6 @@ export function CertificatesPage({ route }) {
         ]} />
       <${Wildcards} />
       <${SupersededUploads} isAutomatic=${isAutomatic} />
-    <//>`;
-}
-
-/** @param {Api.Token} token */
-const limitsOf = ({ limits = {} }) =>
-  Object.entries(limits)
-    .filter(([, values]) => values?.length)
-    .map(([kind, values]) => `${capital(kind)} ${[values].flat().join(', ')}`)
-    .join('; ');
-
-/** @param {Api.Token} token */
-function expiry({ expires }) {
-  if (!expires) return 'Never';
-  return Date.parse(expires) - Date.now() < 7 * 864e5 ? moment(expires) : date(expires);
-}
-
-/** @param {Api.Token} token */
-const revokeButton = token => html`
-  <button type="button" aria-label="Revoke ${token.name || token.id}"
-    onClick=${() => revoke(token, 'Whoever uses it loses access at once.')}>Revoke…</button>`;
-
-export function TokensPage() {
-  const resource = useResource('tokens', 15000);
-  const canChange = useCanChange();
-  const lead = html`
-    Who is logged in, who may use the API, and which machines may
-    join. <code>scrimp token create --role viewer</code> creates a token.`;
-  return html`
-    <${Page} title="Tokens" lead=${lead}>
-      <${List} id="tokens" resource=${resource} rows=${answer => answer.tokens} rowKey=${one => one.id}
-        none="There are no tokens or open invitations." columns=${[
-          ['Name', one => lines(html`<strong>${one.name || 'Without a name'}</strong>`, one.id)],
-          ['Kind', one => capital(one.kind)],
-          ['Role', one => lines(one.role, limitsOf(one))],
-          ['Expires', expiry],
-          canChange && ['Actions', revokeButton, 'actions'],
-        ]} />
     <//>`;
 }
 

@@ -19,7 +19,9 @@ import {
   Table,
   useCanChange,
   useContext,
+  useEffect,
   useFields,
+  useMemo,
   useResource,
   useState,
 } from './ui.js';
@@ -115,13 +117,54 @@ export const Invitation = ({ command, 'docker-command': docker, expires, hosts, 
       : 'It needs no open port itself.'
   }</p>`;
 
+const USUAL_WAIT = 60e3; // ms to paste a command on another machine, and for it to act
+
 /**
- * Something that the page waits for.
+ * Whether a time has come.
  *
- * @param {{ done?: string, waiting: string }} props
+ * @param {number} time in ms since 1970
  */
-export const Progress = ({ done, waiting }) =>
-  html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
+function useHasPassed(time) {
+  const [passed, setPassed] = useState(0);
+  useEffect(() => {
+    const timer = setTimeout(() => setPassed(time), time - Date.now());
+    return () => clearTimeout(timer);
+  }, [time]);
+  return passed === time;
+}
+
+const CHECK_THE_COMMAND = html`
+  If you have pasted the command, read its output, and run <code>scrimp status</code> on that machine.`;
+
+/**
+ * Something that the page waits for. When that takes longer than usual, it says what to check.
+ *
+ * @param {{ done?: string, waiting: string, advice?: View }} props
+ */
+export function Progress({ done, waiting, advice = CHECK_THE_COMMAND }) {
+  const isLate = useHasPassed(useMemo(() => Date.now() + USUAL_WAIT, [waiting])) && !done;
+  return html`
+    <div class="progress" role="status">
+      ${named(done ? 'ok' : 'waiting', done || waiting, isLate && html`<small>${advice}</small>`)}
+    </div>`;
+}
+
+/**
+ * The wait for an invited machine, which ends when the invitation expires.
+ *
+ * @param {{ invitation: Api.Invitation, joined?: Api.Machine }} props
+ */
+export function Joining({ invitation: { expires, hosts }, joined }) {
+  const hasExpired = useHasPassed(Date.parse(expires));
+  if (hasExpired && !joined) {
+    const again = html`<small><a href="#/machines">Add the machine again</a> for a new command.</small>`;
+    return html`<div class="progress" role="status">${named('error', 'The invitation has expired', again)}</div>`;
+  }
+  const advice = `If you have pasted the command, its output says what is wrong.
+    Most often, a firewall keeps the machine from reaching ${hosts.join(' or ')}.`;
+  return html`<${Progress} waiting="Waiting for the machine…" advice=${advice}
+    done=${joined && `${joined.name} has joined`} />`;
+}
 
 /**
  * The address for an invitation, and the field that changes it.
@@ -155,7 +198,7 @@ function AddMachine({ machines }) {
   /** @param {Event} event */
   function invite(event) {
     event.preventDefault();
-    send('POST', 'invitations', { role: values.role, hosts, ...(values.name && { name: values.name }) }).then(
+    send('POST', 'invitations', { role: values.role, hosts, name: values.name.trim() || undefined }).then(
       made => setState({ invitation: made, before: machines.map(one => one.id ?? one.name) }),
       failure => setState({ error: failure }),
     );
@@ -169,7 +212,7 @@ function AddMachine({ machines }) {
           : invitation
             ? html`
         <${Invitation} ...${invitation} role=${values.role} />
-        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
+        <${Joining} invitation=${invitation} joined=${joined} />`
             : html`
         <form onSubmit=${invite}>
           <div class="row">
@@ -196,8 +239,8 @@ const meter = (name, share) =>
   </div>`;
 
 /** @param {Api.Machine} machine */
-const applicationsOf = ({ applications = [], 'application-count': all = 0 }) =>
-  html`<${ApplicationTags} names=${applications} all=${all} none="None" />`;
+const applicationsOf = ({ state, applications = [], 'application-count': all = 0 }) =>
+  html`<${ApplicationTags} names=${applications} all=${all} none=${state === 'away' ? 'Not known' : 'None'} />`;
 
 /** @param {Api.Machine} machine */
 function revokeMachine(machine) {
@@ -207,18 +250,19 @@ function revokeMachine(machine) {
   revoke(machine, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${loss}`);
 }
 
-/** @param {{ machine: Api.Machine }} props */
-function MachineButtons({ machine }) {
-  const { site } = useContext(Shared);
+/** @param {{ machine: Api.Machine, machines: Api.Machine[] }} props */
+function MachineButtons({ machine, machines }) {
   const { id, name, host, self, 'application-count': applications = 0 } = machine;
   const [text, action] = isOut(machine) ? ['Put back', enableMachine] : ['Drain', drainMachine];
   const service = html`
-    <button type="button" aria-label="${text} ${name}" onClick=${() => action(machine, site.problems)}>
+    <button type="button" aria-label="${text} ${name}" onClick=${() => action(machine)}>
       ${text}…
     </button>`;
   const revocation = html`
     <button type="button" aria-label="Revoke ${name}" onClick=${() => revokeMachine(machine)}>Revoke…</button>`;
-  return html`${host && (isOut(machine) || applications > 0) && service}${id && !self && revocation}`;
+  // Draining goes by the name, and would hit the machine that has taken the place of an absent one.
+  const isReplaced = machine.state === 'away' && machines.some(one => one.host === host && one.state !== 'away');
+  return html`${host && !isReplaced && (isOut(machine) || applications > 0) && service}${id && !self && revocation}`;
 }
 
 /** @param {Api.Machine} machine */
@@ -240,7 +284,7 @@ const MachineTable = ({ machines }) => html`
       ['Applications', applicationsOf],
       ['Load', loadOf],
       ['Version', one => lines(one.version, one.commands && html`Commands: <code>${one.commands.prefix}</code>`)],
-      useCanChange() && ['Actions', one => html`<${MachineButtons} machine=${one} />`, 'actions'],
+      useCanChange() && ['Actions', one => html`<${MachineButtons} machine=${one} machines=${machines} />`, 'actions'],
     ]} />`;
 
 /** @param {RouteProps} props */

@@ -5,12 +5,13 @@ import { PAGE_SIZE } from './applications.js';
 import { EditorPage } from './editor.js';
 import { EventsPage } from './events.js';
 import { moment, sentence } from './format.js';
-import { BansPage, CertificatesPage, TokensPage } from './lists.js';
+import { BansPage, CertificatesPage } from './lists.js';
 import { MachinesPage } from './machines.js';
 import { headline, OverviewPage, ProblemsPage } from './overview.js';
 import { RequestsPage } from './requests.js';
 import { SourcePage } from './source.js';
 import { setTitles, titleOf } from './titles.js';
+import { TokensPage } from './tokens.js';
 import {
   currentRoute,
   Failure,
@@ -253,11 +254,23 @@ function LoginPage({
         <summary>Use a token</summary>
         <form onSubmit=${submit({ token: values.token })}>
           <${Field} label="Token" type="password" required
-            hint="The admin-token, or one from 'scrimp token create'." ...${field('token')} />
+            hint="The admin-token, or one that was created under Tokens." ...${field('token')} />
           <button>Use this token</button>
         </form>
       </details>
     </main>`;
+}
+
+/** The browser and its system, by which the list of sessions tells this one from others. */
+function device() {
+  /** @param {[mark: string, name?: string][]} known the first match counts, because browsers also name others */
+  function nameAmong(known) {
+    const [mark, name = mark] = known.find(([one]) => navigator.userAgent.includes(one)) ?? [];
+    return name;
+  }
+  const browser = nameAmong([['Edg', 'Edge'], ['Firefox'], ['Chrome'], ['Safari']]) ?? 'A browser';
+  const system = nameAmong([['Android'], ['iPhone'], ['iPad'], ['Windows'], ['Mac'], ['Linux']]);
+  return system ? `${browser} on ${system}` : browser;
 }
 
 function Root() {
@@ -288,7 +301,7 @@ function Root() {
     if (ticket) {
       history.replaceState(null, '', '#/');
       setSession(null);
-      send('POST', 'session', { ticket })
+      send('POST', 'session', { ticket, device: device() })
         .then(({ token }) => keepToken(token, true))
         .then(() => identify(), identify)
         .then(() => setRoute(currentRoute()));

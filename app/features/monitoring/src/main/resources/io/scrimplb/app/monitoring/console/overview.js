@@ -140,7 +140,8 @@ export function ProblemsPage() {
   const found = problems && (all ? html`<${Problems} problems=${problems} />` : named('ok', 'There is no problem'));
   const more = html`<p class="dim">These are the first of ${count(all)}. <code>scrimp status</code> lists all.</p>`;
   return html`
-    <${Page} title="Problems" lead="The same list as in scrimp status, scrimp doctor and your alerts.">
+    <${Page} title="Problems"
+      lead=${html`The same list as in <code>scrimp status</code>, <code>scrimp doctor</code> and your alerts.`}>
       <section class="card" id="problems">
         ${found ?? html`<${Pending} of=${resource} />`}
         ${all > ALL_PROBLEMS && more}

@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store.credentials;
 
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.ApiToken;
 import io.scrimplb.app.platform.admin.ApiTokenKey;
@@ -53,6 +54,7 @@ public final class AccessControl implements Feature, ApiTokens {
     private static final String REVOKED =
             "this load balancer was revoked; stop it, or readmit it with 'scrimp invite --role lb' on"
                     + " another load balancer";
+    private static final String STARTING = "this load balancer is still starting; try again in a moment";
     private static final int FORGET_SECONDS = 60;
     private static final Logger log = LoggerFactory.getLogger(AccessControl.class);
 
@@ -72,8 +74,9 @@ public final class AccessControl implements Feature, ApiTokens {
      * The result of a revocation.
      *
      * @param rotated whether the secret was rotated because the revoked member held it
+     * @param freedNames the names of the revoked machines that no other machine has
      */
-    public record Revoked(String what, boolean rotated) {}
+    public record Revoked(String what, boolean rotated, List<String> freedNames) {}
 
     private final CredentialStore store;
     private final CredentialTable table;
@@ -167,6 +170,7 @@ public final class AccessControl implements Feature, ApiTokens {
             String name, Role role, Claims claims, Duration ttl, List<Seed> hosts) {
         return store.update(() -> {
             TokenFlags.checkName(name);
+            checkNameIsFree(name);
             if (role == Role.BACKEND) {
                 // Check that the allowed domains, ports and addresses fit in a certificate, by creating a throwaway
                 // token. Otherwise the error would appear only when the machine tries to join.
@@ -182,6 +186,51 @@ public final class AccessControl implements Feature, ApiTokens {
                     limits,
                     Optional.of(store.now().plus(ttl)));
             return write(line).thenApply(replication -> new Stored<>(invitation, replication));
+        });
+    }
+
+    /** Drains and alerts go by a machine's name, so they would treat two machines with one name as one. */
+    private void checkNameIsFree(String name) {
+        if (name.isEmpty()) {
+            return;
+        }
+        for (MemberListing machine : members()) {
+            if (machine.name().equalsIgnoreCase(name)) {
+                String replacement = machine.present().isPresent()
+                        ? ""
+                        : ", or, if the new machine replaces it, first run 'scrimp revoke "
+                                + QuotedText.forShell(machine.name()) + "'";
+                throw new RefusedException(
+                        "a machine is already named " + machine.name() + "; choose another name" + replacement);
+            }
+        }
+    }
+
+    private List<MemberListing> members() {
+        try {
+            return directory.members();
+        } catch (IllegalStateException notJoinedYet) {
+            throw new RefusedException(STARTING);
+        }
+    }
+
+    /** Signs a token for the admin API, and lists it. */
+    public CompletableFuture<Stored<String>> createToken(ApiToken token) {
+        return store.update(() -> {
+            String text = ApiTokenKey.of(secret()).sign(token);
+            String id = verify(text).orElseThrow().credential().id();
+            // Equal tokens have the same text, which a revocation has made useless.
+            if (table.isRevoked(id)) {
+                throw new RefusedException("an equal token has just been revoked; try again in a moment");
+            }
+            return write(line(
+                            id,
+                            Kind.API_TOKEN,
+                            token.name(),
+                            token.access().role(),
+                            token.claims(),
+                            Optional.of(token.expires())))
+                    .thenApply(replication -> new Stored<>(text, replication));
         });
     }
 
@@ -209,7 +258,7 @@ public final class AccessControl implements Feature, ApiTokens {
         try {
             view = cluster.get().view();
         } catch (IllegalStateException notJoinedYet) {
-            throw new RefusedException("this load balancer is still starting; try again in a moment");
+            throw new RefusedException(STARTING);
         }
         if (!cluster.get().joined() && view.self().address().getAddress().isLoopbackAddress()) {
             throw new RefusedException(
@@ -341,12 +390,13 @@ public final class AccessControl implements Feature, ApiTokens {
                     .flatMap(listing -> listing.present().stream())
                     .map(member -> member.address().getAddress())
                     .collect(Collectors.toSet());
-            String what = users.isEmpty()
-                    ? name
-                    : users.stream().map(MemberListing::name).distinct().collect(Collectors.joining(", "))
-                            + (users.get(0).joinedBy().equals("token")
-                                    ? " and the token " + id.substring(0, CredentialDirectory.SHORT_ID)
-                                    : "");
+            String what = describe(id, users);
+            List<String> freedNames = users.stream()
+                    .map(MemberListing::name)
+                    .distinct()
+                    .filter(freed ->
+                            members.stream().noneMatch(other -> other.name().equals(freed) && !users.contains(other)))
+                    .toList();
             boolean rotates = users.stream().anyMatch(MemberListing::holdsSecret);
             log.info("revoking {}", what);
             users.stream()
@@ -357,8 +407,20 @@ public final class AccessControl implements Feature, ApiTokens {
                                     .orElse(listing.name()),
                             FORGET_SECONDS));
             return (rotates ? rotateWithout(Set.of(id), hosts) : store.write(new Change(List.of(), Set.of(id))))
-                    .thenApply(replication -> new Stored<>(new Revoked(what, rotates), replication));
+                    .thenApply(replication -> new Stored<>(new Revoked(what, rotates, freedNames), replication));
         });
+    }
+
+    /** Names a credential and the machines that use it. Only a credential without a name is called by its id. */
+    private String describe(String id, List<MemberListing> users) {
+        Optional<IssuedCredential> listed = table.find(id);
+        Optional<String> name = listed.map(IssuedCredential::name).filter(given -> !given.isEmpty());
+        String shortId = id.substring(0, CredentialDirectory.SHORT_ID);
+        if (users.isEmpty()) {
+            return name.orElse(listed.map(IssuedCredential::kindLabel).orElse("token") + " " + shortId);
+        }
+        String machines = users.stream().map(MemberListing::name).distinct().collect(Collectors.joining(", "));
+        return users.get(0).joinedBy().equals("token") ? machines + " and the token " + name.orElse(shortId) : machines;
     }
 
     /**

@@ -87,8 +87,12 @@ public final class ConsoleSessions {
         });
     }
 
-    /** Exchanges a ticket for a session. The result is empty if the ticket is unknown, used or expired. */
-    public CompletableFuture<Optional<Issued>> redeem(String ticket) {
+    /**
+     * Exchanges a ticket for a session. The result is empty if the ticket is unknown, used or expired.
+     *
+     * @param device the name under which the session is listed if the ticket is a link, which names no user
+     */
+    public CompletableFuture<Optional<Issued>> redeem(String ticket, String device) {
         String id = id(ticket);
         CompletableFuture<Optional<Issued>> none = CompletableFuture.completedFuture(Optional.empty());
         // Reject invalid tickets here, before they can cause work on the store's worker.
@@ -96,7 +100,9 @@ public final class ConsoleSessions {
                 ? none
                 : store.update(() -> liveTicket(id)
                         .map(line -> start(
-                                new User(line.name(), line.role().equals(Access.OPERATE.role()), line.rule()), id))
+                                new User(line.name(), line.role().equals(Access.OPERATE.role()), line.rule()),
+                                id,
+                                line.rule().isEmpty() ? device : line.name()))
                         .orElse(none));
     }
 
@@ -107,10 +113,10 @@ public final class ConsoleSessions {
 
     /** Starts a session. The result is empty if the configuration entry that gave the user access no longer exists. */
     public CompletableFuture<Optional<Issued>> begin(User user) {
-        return store.update(() -> start(user, ""));
+        return store.update(() -> start(user, "", user.name()));
     }
 
-    private CompletableFuture<Optional<Issued>> start(User user, String ticket) {
+    private CompletableFuture<Optional<Issued>> start(User user, String ticket, String listedAs) {
         // Signing the token requires the cluster secret. This call throws a clear error if the secret is missing.
         var unused = access.secret();
         Duration time = access.directory().sessionTime(user.rule()).orElse(Duration.ZERO);
@@ -120,7 +126,7 @@ public final class ConsoleSessions {
         String id = access.verify(token).orElseThrow().credential().id();
         // Someone may redeem a one-time login ticket on two load balancers at once. Only the first session is valid, so
         // check our session again after replicating it.
-        return write(id, Kind.SESSION, user, ticket, end)
+        return write(id, Kind.SESSION, new User(listedAs, user.isOperator(), user.rule()), ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)
                                 .filter(access.directory()::isLive)

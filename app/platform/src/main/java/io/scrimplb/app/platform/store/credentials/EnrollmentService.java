@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +48,9 @@ final class EnrollmentService {
      * short-lived autoscaled machines would fill the credential table.
      */
     static final Duration TOKEN_MACHINE_LIFE = Duration.ofDays(45);
+
+    /** Leaves room for a number within the 64 characters of a name. */
+    private static final int MAX_STEM_CHARS = 58;
 
     private static final Logger log = LoggerFactory.getLogger(EnrollmentService.class);
 
@@ -106,7 +110,9 @@ final class EnrollmentService {
             log.info("{} {} has enrolled", machine.role(), machine.name());
         }
         String key = machine.id().equals(id) ? applicant.publicKey() : request.publicKey();
-        byte[] answer = answer(machine, key, shown.kind() == Kind.INVITATION ? shown.name() : "");
+        boolean isNamedByInvitation =
+                shown.kind() == Kind.INVITATION && !shown.name().isEmpty();
+        byte[] answer = answer(machine, key, isNamedByInvitation ? machine.name() : "");
         if (table.find(machine.id()).equals(Optional.of(machine))) {
             return CompletableFuture.completedFuture(answer);
         }
@@ -161,13 +167,29 @@ final class EnrollmentService {
         return new IssuedCredential(
                 id,
                 once ? Kind.MACHINE : Kind.TOKEN_MACHINE,
-                once && !parent.name().isEmpty() ? parent.name() : request.host(),
+                once && !parent.name().isEmpty() ? freeName(parent.name()) : request.host(),
                 parent.role(),
                 unexpired(parent).claims(),
                 parent.authority(),
                 parent.id(),
                 store.now(),
                 once ? Optional.empty() : Optional.of(store.now().plus(TOKEN_MACHINE_LIFE)));
+    }
+
+    /** Appends a number to a name that another machine has got since the invitation was made. */
+    private String freeName(String wanted) {
+        Set<String> taken = table.all().stream()
+                .filter(issued -> issued.kind() == Kind.MACHINE
+                        && issued.counts(secrets.get(), store.now())
+                        && !table.isRevoked(issued.id()))
+                .map(issued -> issued.name().toLowerCase(Locale.ROOT))
+                .collect(Collectors.toSet());
+        String stem = wanted.substring(0, Math.min(wanted.length(), MAX_STEM_CHARS));
+        String name = wanted;
+        for (int number = 2; taken.contains(name.toLowerCase(Locale.ROOT)); number++) {
+            name = stem + "-" + number;
+        }
+        return name;
     }
 
     /** Extends the credential's lifetime, at most once a day to limit disk writes. */

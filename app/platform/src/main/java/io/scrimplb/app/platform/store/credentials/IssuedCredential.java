@@ -109,6 +109,16 @@ public record IssuedCredential(
                 id, Kind.ENDED_SESSION, name, role, claims, authority, parent, created, expires, rule);
     }
 
+    /** Returns what the list of tokens calls this kind of credential. */
+    public String kindLabel() {
+        return switch (kind) {
+            case INVITATION -> "invitation";
+            case TICKET -> "link";
+            case SESSION -> "session";
+            default -> "token";
+        };
+    }
+
     public static String label(Role role) {
         return role == Role.BACKEND ? BACKEND : LOAD_BALANCER;
     }

@@ -144,10 +144,10 @@ class AccessControlTest {
         String second = done(sessions.ticket(OWNER)).text();
 
         clock.advance(Duration.ofMinutes(10).minus(SECOND));
-        assertThat(done(sessions.redeem(first))).isPresent();
+        assertThat(done(sessions.redeem(first, "Firefox"))).isPresent();
 
         clock.advance(SECOND);
-        assertThat(done(sessions.redeem(second))).isEmpty();
+        assertThat(done(sessions.redeem(second, "Firefox"))).isEmpty();
     }
 
     @Test
@@ -155,7 +155,7 @@ class AccessControlTest {
         String link = done(sessions.ticket(OWNER)).text();
 
         List<CompletableFuture<Optional<ConsoleSessions.Issued>>> logins =
-                List.of(sessions.redeem(link), sessions.redeem(link));
+                List.of(sessions.redeem(link, "Firefox"), sessions.redeem(link, "Firefox"));
 
         assertThat(logins).map(this::done).filteredOn(Optional::isPresent).hasSize(1);
     }
@@ -164,7 +164,7 @@ class AccessControlTest {
     void theSessionOfALinkLastsSevenDays() {
         String link = done(sessions.ticket(OWNER)).text();
 
-        assertLasts(done(sessions.redeem(link)).orElseThrow().text(), Duration.ofDays(7));
+        assertLasts(done(sessions.redeem(link, "Firefox")).orElseThrow().text(), Duration.ofDays(7));
     }
 
     @Test
@@ -189,7 +189,7 @@ class AccessControlTest {
     void aSessionCannotBeExchangedForANewOne() {
         String session = done(sessions.begin(OWNER)).orElseThrow().text();
 
-        assertThat(done(sessions.redeem(session))).isEmpty();
+        assertThat(done(sessions.redeem(session, "Firefox"))).isEmpty();
     }
 
     @Test
@@ -207,6 +207,53 @@ class AccessControlTest {
 
         clock.advance(SECOND);
         assertThat(access.directory().tokens()).isEmpty();
+    }
+
+    @Test
+    void theSessionOfALinkIsListedByItsDeviceAndThatOfAUserByTheUser() {
+        done(sessions.redeem(done(sessions.ticket(OWNER)).text(), "Firefox on Linux"));
+        done(sessions.redeem(
+                done(sessions.ticket(new User("anna", true, "rule"))).text(), "Safari on Mac"));
+
+        assertThat(access.directory().tokens())
+                .extracting(IssuedCredential::name)
+                .containsExactlyInAnyOrder("Firefox on Linux", "anna");
+    }
+
+    @Test
+    void whatIsRevokedByItsIdIsReportedByItsName() {
+        done(access.createToken(new ApiToken(
+                "ci", Access.READ, Claims.UNLIMITED, clock.instant().plusSeconds(60))));
+        String token = access.directory().tokens().get(0).id();
+        String unnamed = invite("");
+
+        assertThat(done(access.revoke(token)).result().what()).isEqualTo("ci");
+        assertThat(done(access.revoke(unnamed)).result().what()).isEqualTo("invitation " + unnamed.substring(0, 8));
+    }
+
+    @Test
+    void anInvitationCannotTakeTheNameOfAMachineUntilThatIsRevoked() {
+        connect("web", Role.BACKEND, 2, SHOP);
+        assertThatThrownBy(() -> invite("Web")).hasMessageContaining("a machine is already named web");
+        assertThatThrownBy(() -> invite("lb")).hasMessageContaining("a machine is already named lb");
+
+        assertThat(done(access.revoke("web")).result().freedNames()).containsExactly("web");
+
+        assertThat(invite("web")).isNotEmpty();
+    }
+
+    @Test
+    void aNameIsNotFreedWhileAnotherMachineHasIt() {
+        Machine first = connect("web", Role.BACKEND, 2, SHOP);
+        connect("web", Role.BACKEND, 3, SHOP);
+
+        assertThat(done(access.revoke(first.key().id())).result().freedNames()).isEmpty();
+    }
+
+    private String invite(String name) {
+        return done(access.invite(name, Role.BACKEND, SHOP, Duration.ofMinutes(30), List.of()))
+                .result()
+                .id();
     }
 
     @Test

@@ -75,11 +75,15 @@ class EnrollmentTest {
         }
 
         MachineKey issue(Kind kind, String role) {
+            return issue(kind, role, "");
+        }
+
+        MachineKey issue(Kind kind, String role, String name) {
             MachineKey key = MachineKey.generate();
             write(Change.of(new IssuedCredential(
                     key.id(),
                     kind,
-                    "",
+                    name,
                     role,
                     role.equals("lb") ? Claims.UNLIMITED : SHOP,
                     secrets.get(secrets.size() - 1).fingerprint(),
@@ -138,6 +142,17 @@ class EnrollmentTest {
         assertThat(lb2.enroll(invitation, machine)).contains("certificate").doesNotContain("scrimp-secret");
         assertThat(lb1.enroll(invitation, machine)).contains("certificate");
         assertThat(lb1.enroll(invitation, MachineKey.generate())).contains("was already used by web_1");
+    }
+
+    @Test
+    void twoInvitationsWithOneNameAdmitMachinesWithDifferentNames() {
+        MachineKey first = lb1.issue(Kind.INVITATION, "backend", "web");
+        MachineKey second = lb1.issue(Kind.INVITATION, "backend", "web");
+        MachineKey late = MachineKey.generate();
+
+        assertThat(lb1.enroll(first, MachineKey.generate())).contains("\"web\"");
+        assertThat(lb2.enroll(second, late)).contains("\"web-2\"");
+        assertThat(lb1.enroll(second, late)).contains("\"web-2\"");
     }
 
     @Test

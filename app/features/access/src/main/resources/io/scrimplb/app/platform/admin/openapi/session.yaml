@@ -27,6 +27,7 @@ paths:
               type: object
               properties:
                 ticket: {type: string}
+                device: {type: string, description: "The name in the list of sessions if the ticket is a link, such as Firefox on Linux"}
                 user: {type: string}
                 password: {type: string}
             example: {user: anna, password: open sesame}

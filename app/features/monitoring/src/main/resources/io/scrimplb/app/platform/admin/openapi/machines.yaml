@@ -41,7 +41,7 @@ paths:
                             sees-containers: {type: boolean, description: Whether it has access to Docker or Podman}
                         cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}
                         memory: {type: number, description: "Share of the host's memory in use, 0 to 1"}
-                        applications: {type: array, items: {type: string}, description: The first 10}
+                        applications: {type: array, items: {type: string}, description: "The first 10. For an absent machine, those that it last announced"}
                         application-count: {type: integer}
                         in-flight: {type: integer, description: Requests in flight from all load balancers}
                         service: {enum: [enabled, draining, disabled]}
@@ -63,12 +63,14 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [id, name, kind, role, expires, limits]
+                      required: [id, name, kind, role, created, expires, limits, own]
                       properties:
                         id: {type: string}
                         name: {type: string}
                         kind: {enum: [invitation, token, link, session]}
                         role: {enum: [lb, backend, operator, viewer, announcer]}
+                        created: {type: string, format: date-time}
+                        own: {type: boolean, description: Whether this request was made with it}
                         expires: {type: string, format: date-time}
                         limits: {$ref: "#/components/schemas/CredentialLimits"}
     post:
@@ -82,6 +84,25 @@ paths:
               properties:
                 token: {type: string}
                 name: {type: string, description: Name to give to a join token}
+      responses:
+        "200": {$ref: "#/components/responses/CredentialChange"}
+        "202": {$ref: "#/components/responses/CredentialChange"}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/api-tokens:
+    post:
+      summary: Create a token for this API. Requires the admin-token, the Unix socket, or an operator's session
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              description: Each field is a string in the syntax of the corresponding 'scrimp token create' flag
+              required: [name, role]
+              properties:
+                name: {type: string}
+                role: {enum: [operator, viewer, announcer]}
+                ttl: {type: string, default: 90d}
+                domains: {type: string, description: Only for an announcer}
       responses:
         "200": {$ref: "#/components/responses/CredentialChange"}
         "202": {$ref: "#/components/responses/CredentialChange"}
@@ -158,10 +179,11 @@ components:
               provisional: {type: boolean}
               saved-on: {type: array, items: {type: string}}
               missing: {type: object, additionalProperties: {type: string}}
+              token: {type: string, description: A new API token}
               invitation: {type: string, description: A new invitation}
               command: {type: string, description: What to run on the other machine}
               docker-command: {type: string, description: What to run instead if it has only Docker}
-              expires: {type: string, format: date-time, description: When the invitation expires}
+              expires: {type: string, format: date-time, description: When the invitation or token expires}
               id: {type: string, description: The id of the invitation}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}
               warnings: {type: array, items: {type: string}, description: What to copy to an invited load balancer before it joins}
