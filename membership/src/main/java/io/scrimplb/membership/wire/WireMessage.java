@@ -121,7 +121,9 @@ public sealed interface WireMessage {
                     placement.state(),
                     Report.of(placement.urls()).problems(),
                     Report.of(placement.notes()).problems(),
-                    placement.localHttps());
+                    placement.localHttps(),
+                    placement.newGuards(),
+                    Report.of(placement.skipped()).problems());
         }
     }
 

@@ -54,7 +54,8 @@ class InquiryExchangeTest {
     @Test
     void onlyALoadBalancerMayAnswer() {
         AnnouncementExchange balancer = exchange(LB);
-        Placement served = new Placement(1, Placement.State.SERVED, List.of("http://blog.test/"), List.of(), true);
+        Placement served = new Placement(
+                1, Placement.State.SERVED, List.of("http://blog.test/"), List.of(), true, Optional.empty(), List.of());
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).isEmpty();

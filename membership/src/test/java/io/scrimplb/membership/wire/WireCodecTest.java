@@ -88,7 +88,8 @@ class WireCodecTest {
         List<WireMessage> all = new ArrayList<>(messages());
         all.addAll(ConditionJsonTest.messages());
         all.add(new WireMessage.Ask(new Inquiry(1, Inquiry.Question.ADDING, "blog", "any text")));
-        all.add(new WireMessage.Answer(new Placement(1, Placement.State.SERVED, List.of("u"), List.of("n"))));
+        all.add(new WireMessage.Answer(new Placement(
+                1, Placement.State.SERVED, List.of("u"), List.of("n"), true, Optional.of("t"), List.of("s"))));
         all.add(new WireMessage.OwnProblems(new MemberProblems(
                 List.of(new MemberProblems.Entry("code", "application", "a", "", true, Map.of("error", "m"))),
                 Map.of(80, "/srv"),

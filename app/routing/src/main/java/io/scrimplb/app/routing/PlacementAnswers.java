@@ -110,7 +110,7 @@ public final class PlacementAnswers implements MembershipEvents {
             return;
         }
         if (inquiry.question() == Inquiry.Question.APPLIED) {
-            var applied = new Placement(inquiry.number(), Placement.State.FREE, List.of(), List.of());
+            var applied = new Placement(inquiry.number(), Placement.State.FREE, List.of());
             answerWhenInForce(member, inquiry, CompletableFuture.completedFuture(applied));
             return;
         }
@@ -168,32 +168,32 @@ public final class PlacementAnswers implements MembershipEvents {
                     member.id(),
                     failure == null
                             ? answer
-                            : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), List.of(FAILED)));
+                            : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(FAILED)));
         });
     }
 
-    /** Every load balancer is asked, but only one edits the document: the asker itself, or else the one with the lowest ID. */
+    /** A load balancer edits the override itself. A backend asks all, and the one with the lowest ID does it. */
     private static boolean clearsOverridesFor(Member asker, Registry registry) {
-        return registry.status().members().stream()
-                .filter(member ->
-                        member.isJoinedLoadBalancer() && member.condition() != MemberStatus.Condition.SUSPECTED)
-                .min(Comparator.comparing((MemberStatus member) -> !member.id().equals(asker.id()))
-                        .thenComparing(MemberStatus::id))
-                .filter(MemberStatus::self)
-                .isPresent();
+        return asker.role() == Role.BACKEND
+                && registry.status().members().stream()
+                        .filter(member ->
+                                member.isJoinedLoadBalancer() && member.condition() != MemberStatus.Condition.SUSPECTED)
+                        .min(Comparator.comparing(MemberStatus::id))
+                        .filter(MemberStatus::self)
+                        .isPresent();
     }
 
     private Placement clearOverride(Member asker, boolean mayEdit, Inquiry inquiry, Placement answer) {
         Optional<String> note = overrides
                 .get()
-                .clearAfterRemoval(inquiry.subject(), UntrustedText.identifier(asker.name(), 64), mayEdit);
+                .clearAfterRemoval(inquiry.subject(), UntrustedText.identifier(asker.name(), 64), "", mayEdit);
         if (note.isEmpty()) {
             return answer;
         }
         List<String> notes = Stream.concat(note.stream(), answer.notes().stream())
                 .limit(WireLimits.REPORT_LINES)
                 .toList();
-        return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
+        return new Placement(inquiry.number(), Placement.State.RELEASED, notes);
     }
 
     private Optional<CompletableFuture<Placement>> reopenDefaults(Registry registry, Member member, Inquiry inquiry) {
@@ -204,8 +204,7 @@ public final class PlacementAnswers implements MembershipEvents {
         return registry.defaultsReopening(member).map(reopening -> {
             List<String> notes = List.of(reopening.effect());
             if (inquiry.question() == Inquiry.Question.CLOSED) {
-                return CompletableFuture.completedFuture(
-                        new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes));
+                return CompletableFuture.completedFuture(new Placement(inquiry.number(), Placement.State.FREE, notes));
             }
             reopenings.reopeningDefaults(registry.plan());
             return defaults.put(reopening.entry()).thenApply(stored -> released(inquiry, notes, stored));
@@ -229,17 +228,16 @@ public final class PlacementAnswers implements MembershipEvents {
         return Optional.of(
                 inquiry.question() == Inquiry.Question.CLOSED
                         ? CompletableFuture.completedFuture(
-                                new Placement(inquiry.number(), Placement.State.FREE, List.of(), notes))
+                                new Placement(inquiry.number(), Placement.State.FREE, notes))
                         : damage.accept()
-                                .thenApply(done ->
-                                        new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes)));
+                                .thenApply(done -> new Placement(inquiry.number(), Placement.State.RELEASED, notes)));
     }
 
     private CompletableFuture<Placement> store(InquiryAnswer.GuardChange change, Inquiry inquiry) {
         if (change.guards().isEmpty() || inquiry.question() == Inquiry.Question.CLOSED) {
             Placement.State state = change.refused() ? Placement.State.REFUSED : Placement.State.FREE;
-            return CompletableFuture.completedFuture(
-                    new Placement(inquiry.number(), state, change.skipped(), change.notes()));
+            return CompletableFuture.completedFuture(new Placement(
+                    inquiry.number(), state, List.of(), change.notes(), false, Optional.empty(), change.skipped()));
         }
         return guards.put(change.guards()).thenApply(stored -> released(inquiry, change.notes(), stored));
     }
@@ -249,7 +247,7 @@ public final class PlacementAnswers implements MembershipEvents {
         if (!stored.missing().isEmpty()) {
             notes.add(stored.message());
         }
-        return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
+        return new Placement(inquiry.number(), Placement.State.RELEASED, notes);
     }
 
     private boolean isOpen(ListenPort port) {

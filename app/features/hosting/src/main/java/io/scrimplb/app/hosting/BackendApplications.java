@@ -4,6 +4,7 @@ import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
 import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.edit.Editing;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
@@ -34,6 +35,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
     private final BackendCore backend;
     private final ScrimpConfig config;
     private final HostedApplications hosted;
+    private final Editing editing;
 
     private BackendApplications(BackendCore backend) {
         this.backend = backend;
@@ -47,6 +49,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
                 backend.files(),
                 backend.directories(),
                 backend.context().metrics());
+        this.editing = Editing.of(hosted, backend.state(), (before, after) -> {}, Optional.empty(), Optional.empty());
     }
 
     static void addTo(BackendCore backend) {
@@ -59,8 +62,9 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void open(FeatureContext context) {
-        context.addResources(ApplicationResources.of(
-                hosted, Optional.empty(), Optional.empty(), () -> ApplicationDefaults.BUILT_IN));
+
+        context.addListener(editing.inquiries());
+        context.addResources(ApplicationResources.of(hosted, editing, () -> ApplicationDefaults.BUILT_IN));
     }
 
     @Override
@@ -113,7 +117,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void awaitRoutes() {
-        hosted.changes().awaitRoutes();
+        editing.inquiries().awaitRoutes();
     }
 
     @Override

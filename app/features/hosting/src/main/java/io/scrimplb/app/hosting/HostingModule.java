@@ -1,10 +1,6 @@
 package io.scrimplb.app.hosting;
 
-import io.scrimplb.app.hosting.announce.ApplicationDocuments;
 import io.scrimplb.app.hosting.announce.HostedApplications;
-import io.scrimplb.app.hosting.announce.LastChanges;
-import io.scrimplb.app.hosting.announce.UserRemoval;
-import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.cli.ApplicationCommands;
 import io.scrimplb.app.hosting.cli.ConfirmCommand;
@@ -18,21 +14,12 @@ import io.scrimplb.app.hosting.config.DockerSchema;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
-import io.scrimplb.app.routing.planner.ClosedRoute;
-import io.scrimplb.app.routing.planner.Definition;
-import io.scrimplb.io.TimeLimit;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Manages the applications on this machine: application files, containers, deploys, sleep and announcements. */
@@ -90,41 +77,9 @@ public final class HostingModule implements FeatureModule {
         balancer.extend(own);
         hosted.features().forEach(feature -> balancer.add(FeatureGroup.OWN_APPLICATIONS, feature));
         balancer.add(FeatureGroup.OWN_APPLICATIONS, own);
-        balancer.add(Feature.onOpen(context -> {
-            var documents =
-                    new ApplicationDocuments(balancer.store(), balancer.config().rules(), hosted.changes());
-            var history = new LastChanges(
-                    hosted.changes(),
-                    documents,
-                    balancer.store(),
-                    balancer.config().rules(),
-                    balancer.files());
-            own.setHistory(history);
-            Supplier<ApplicationDefaults> defaults =
-                    () -> balancer.settings().defaults().with(balancer.config().shared());
-            var cluster = new UserRemoval.Cluster(
-                    documents,
-                    () -> definitions(balancer),
-                    defaults,
-                    () -> balancer.control().status().registry().closedRoutes().stream()
-                            .map(ClosedRoute::application)
-                            .toList());
-            context.addResources(ApplicationResources.of(hosted, Optional.of(cluster), Optional.of(history), defaults));
-        }));
+        balancer.add(new BalancerEditing(balancer, own));
         balancer.add(FeatureGroup.GOODBYE, Feature.onLeave(hosted.announcer()::announceDeparture));
         balancer.add(FeatureGroup.OWN_ENDPOINTS, hosted.local());
-    }
-
-    /** Returns the definitions of all sources, those in force first. Blocks. */
-    private static List<Definition> definitions(BalancerCore balancer) {
-        var all = new CompletableFuture<Optional<List<Definition>>>();
-        balancer.control().runAfterAnnouncements(registry -> all.complete(Optional.of(registry.definitions())));
-        List<Definition> present = TimeLimit.awaitOrElse(
-                        all, Duration.ofSeconds(10), Optional.<List<Definition>>empty())
-                .orElseThrow(() -> new IllegalStateException("the routes are not being updated"));
-        return Stream.concat(balancer.control().status().registry().definitions().values().stream(), present.stream())
-                .distinct()
-                .toList();
     }
 
     @Override

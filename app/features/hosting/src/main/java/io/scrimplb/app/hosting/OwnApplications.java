@@ -4,16 +4,17 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
-import io.scrimplb.app.hosting.announce.LastChanges;
-import io.scrimplb.app.hosting.api.LocalApplicationResources;
+import io.scrimplb.app.hosting.api.EditResources;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.hosting.edit.UndoRecords;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.cluster.RefusalReports;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
@@ -55,7 +56,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     /** Logs the reason when a load balancer rejects one of this machine's applications. */
     private final RefusalReports refusals = new RefusalReports();
 
-    private volatile Optional<LastChanges> history = Optional.empty();
+    private volatile Optional<UndoRecords> history = Optional.empty();
     private volatile boolean hadAny;
     private volatile boolean moving;
     private volatile int streamsThatCannotMove;
@@ -74,7 +75,6 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 balancer.directories(),
                 balancer.metrics());
         balancer.proxy().addLocalEndpoints(hosted.local());
-        hosted.changes().onEdit(balancer.config().rules()::announceEdit);
     }
 
     HostedApplications hosted() {
@@ -82,13 +82,14 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     }
 
     /** The history needs the store of the shared configuration, which exists only once the features are opened. */
-    void setHistory(LastChanges opened) {
+    void setHistory(UndoRecords opened) {
         history = Optional.of(opened);
     }
 
     @Override
-    public Optional<String> undoPath(String revision) {
-        return history.flatMap(known -> known.changeOf(revision)).map(LocalApplicationResources::undoPath);
+    public Optional<String> undoPath(String revision, Caller caller) {
+        return history.filter(known -> known.isUndoable(revision, caller.ownsProcess()))
+                .map(known -> EditResources.undoPath(revision));
     }
 
     @Override

@@ -17,6 +17,7 @@ final class HostingArchitectureTest {
                         "containers",
                         "deploy",
                         "announce",
+                        "edit",
                         "api",
                         "cli",
                         "")

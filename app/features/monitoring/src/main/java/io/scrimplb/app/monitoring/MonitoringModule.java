@@ -137,11 +137,9 @@ public final class MonitoringModule implements FeatureModule {
         addReports(balancer, requestLogs, events, changes);
     }
 
-    /** An extension knows which other writes belong to a change, but only an administrator may use its undo. */
     private static Optional<String> undoPath(BalancerCore balancer, String revision, Caller caller) {
         return balancer.extensions().stream()
-                .filter(extension -> caller.ownsProcess())
-                .flatMap(extension -> extension.undoPath(revision).stream())
+                .flatMap(extension -> extension.undoPath(revision, caller).stream())
                 .findFirst();
     }
 
@@ -203,12 +201,9 @@ public final class MonitoringModule implements FeatureModule {
                 status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(balancer);
-            to.addResources(new FleetResources(
-                            fleet,
-                            overview,
-                            (revision, caller) ->
-                                    undoPath(balancer, revision, caller).or(() -> changes.undoPath(revision)))
-                    .all());
+            to.addResources(
+                    new FleetResources(fleet, overview, (revision, caller) -> undoPath(balancer, revision, caller))
+                            .all());
             to.addResources(ConsoleFiles.resources());
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(

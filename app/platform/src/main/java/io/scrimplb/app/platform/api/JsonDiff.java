@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param from null for an added field
  * @param to null for a removed field
  */
-record JsonDiff(
+public record JsonDiff(
         String path, @Nullable JsonNode from, @Nullable JsonNode to) {
     /** Compares two objects. A changed array is reported as a whole. */
-    static List<JsonDiff> between(ObjectNode before, ObjectNode after) {
+    public static List<JsonDiff> between(ObjectNode before, ObjectNode after) {
         return between("", before, after);
     }
 

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * Implements {@code /api/v1/reference}, which describes the keys of an application file or a shared document as the
  * configuration reference does. The console shows it, because the manual may be out of reach or of another version.
  */
-final class KeyReference {
+public final class KeyReference {
     private static final String FILE_KIND = "local-applications";
 
     /** Matches a sentence that refers to another page of the manual. */
@@ -31,7 +31,7 @@ final class KeyReference {
 
     private KeyReference() {}
 
-    static Resource resource() {
+    public static Resource resource() {
         return new Resource("GET", "/api/v1/reference/{kind}", Access.READ, KeyReference::answer);
     }
 

@@ -34,24 +34,30 @@ public final class OverrideCleaner {
         this.rules = rules;
     }
 
-    /**
-     * Clears the keys unless the name still has a definition. May block for several seconds.
-     *
-     * @return a note for the user, or empty if there was nothing to clear
-     */
-    public Optional<String> clearAfterRemoval(String name, String author) {
-        return clearAfterRemoval(name, author, true);
+    /** Returns whether removing the last definition of a name would change its override. */
+    public boolean hasKeysToClear(String name) {
+        String text = store.current().contents(DocumentSchema.APPLICATIONS).get(name);
+        return text != null && !keysToClear(DocumentContent.read(text)).isEmpty();
     }
 
-    /** @param mayEdit false for a backend with a limited credential, which is only told what to do */
-    public Optional<String> clearAfterRemoval(String name, String author, boolean mayEdit) {
-        Configuration current = store.current();
-        String text = current.contents(DocumentSchema.APPLICATIONS).get(name);
-        ObjectNode override = DocumentContent.read(text == null ? "{}" : text);
-        List<String> keys = override.propertyStream()
+    private static List<String> keysToClear(ObjectNode override) {
+        return override.propertyStream()
                 .map(Map.Entry::getKey)
                 .filter(key -> FilterSchema.REMOVE_FILTERS.matches(key) || DocumentSchema.MAINTENANCE.matches(key))
                 .toList();
+    }
+
+    /**
+     * Clears the keys unless the name still has a definition. May block for several seconds.
+     *
+     * @param mayEdit false for a backend with a limited credential, which is only told what to do
+     * @return a note for the user, or empty if there was nothing to clear
+     */
+    public Optional<String> clearAfterRemoval(String name, String author, String comment, boolean mayEdit) {
+        Configuration current = store.current();
+        String text = current.contents(DocumentSchema.APPLICATIONS).get(name);
+        ObjectNode override = DocumentContent.read(text == null ? "{}" : text);
+        List<String> keys = keysToClear(override);
         if (keys.isEmpty() || rules.isDefined(name)) {
             return Optional.empty();
         }
@@ -65,7 +71,7 @@ public final class OverrideCleaner {
                 Optional.of(override.remove(keys).toString()),
                 current.revision(key).map(Revision::id),
                 author,
-                "");
+                comment);
         try {
             if (store.save(edit).replication().isUnsaved()) {
                 return failure(key, cleared, "no load balancer has saved the change");

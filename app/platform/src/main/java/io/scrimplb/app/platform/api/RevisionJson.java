@@ -8,8 +8,8 @@ import io.scrimplb.io.Json;
 import java.time.Instant;
 
 /** The metadata of a revision in the admin API. */
-record RevisionJson(String revision, long number, String author, Instant time, String comment, boolean deleted) {
-    static RevisionJson of(Revision revision) {
+public record RevisionJson(String revision, long number, String author, Instant time, String comment, boolean deleted) {
+    public static RevisionJson of(Revision revision) {
         return new RevisionJson(
                 revision.id(),
                 revision.number(),
@@ -19,7 +19,7 @@ record RevisionJson(String revision, long number, String author, Instant time, S
                 revision.content().isEmpty());
     }
 
-    static String state(Revision revision, Document document) {
+    public static String state(Revision revision, Document document) {
         if (revision.id().equals(document.current().id())) {
             return "current";
         }
@@ -34,12 +34,12 @@ record RevisionJson(String revision, long number, String author, Instant time, S
     }
 
     /** Returns the content of a revision, or an empty object if the revision deletes the document. */
-    static ObjectNode content(Revision revision) {
+    public static ObjectNode content(Revision revision) {
         return revision.content().map(DocumentContent::read).orElseGet(Json::object);
     }
 
     /** Returns the {@code ETag} header value for a revision. */
-    static String tag(Revision revision) {
+    public static String tag(Revision revision) {
         return '"' + revision.id() + '"';
     }
 }

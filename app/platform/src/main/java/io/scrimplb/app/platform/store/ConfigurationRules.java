@@ -1,11 +1,8 @@
 package io.scrimplb.app.platform.store;
 
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Consent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 
 /**
  * Interprets and validates documents for the configuration store. Validation runs on the store's thread and must not
@@ -45,30 +42,19 @@ public interface ConfigurationRules {
         return true;
     }
 
-    /** Returns why an operator's edit must not be saved now although it may be valid, or empty. */
-    default Optional<String> refusal(DocumentKey key, String content, Consent consent) {
-        return Optional.empty();
-    }
-
     /**
-     * Returns the protection that applications would lose through an edit of documents and of an application file. An
-     * application that the edit removes loses nothing, because it is no longer served.
+     * Tells what would follow from an edit of documents and of this machine's application files. Blocks.
      *
-     * @param documents the new content of each edited document, or empty to delete it
-     * @param fileBefore the definitions in the edited file, if there is one
-     * @param fileAfter the definitions that replace them
+     * @param plans whether to plan the routes. If not, the result has only a refusal and the mark of being outdated
+     * @throws StoreException if the routes are not being updated
      */
-    default List<LostProtection> lostProtection(
-            Map<DocumentKey, Optional<String>> documents, List<Application> fileBefore, List<Application> fileAfter) {
-        return List.of();
+    default Verdict tryOut(List<DocumentEdit> documents, EditedDefinitions files, boolean plans) throws StoreException {
+        return Verdict.HARMLESS;
     }
 
-    /**
-     * Returns why this load balancer could not serve an application with a valid new document, such as an unknown login
-     * or a route that is taken. May block.
-     */
-    default List<String> obstacles(DocumentKey key, String content, Consent consent) {
-        return List.of();
+    /** Returns whether an edit would take protection from an application if nothing else changed. */
+    default boolean removesProtection(DocumentEdit edit) {
+        return false;
     }
 
     /** Saves an edit that the console or a command has made at this load balancer. Blocks; see {@link ConfigStore#save}. */

@@ -44,6 +44,9 @@ public record Revision(
     /** An id has 128 bits, enough to rule out accidental collisions. */
     private static final int ID_DIGITS = 32;
 
+    /** Begins the comment of a revision that gets no event, because the edit to which it belongs has one. */
+    public static final String PART = "part of an edit of several places";
+
     public Revision {
         parents = List.copyOf(parents);
     }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.platform.store;
 
 /**
- * Thrown if the store rejects a change. Nothing has been changed, unless the kind is {@link Kind#UNKNOWN}. The message
+ * Thrown if the store rejects a change. Nothing has been changed, unless the kind is {@link Kind#UNKNOWN} or {@link Kind#UNSAVED}. The message
  * is meant for users and has one line per problem.
  */
 public final class StoreException extends Exception {
@@ -18,6 +18,8 @@ public final class StoreException extends Exception {
 
         /** The database cannot be used now. */
         UNAVAILABLE,
+        /** The change is in effect, but no load balancer could write it to its disk. */
+        UNSAVED,
         /** The store is closed. */
         CLOSED,
         /** The operation timed out, so the change may or may not have been saved. */

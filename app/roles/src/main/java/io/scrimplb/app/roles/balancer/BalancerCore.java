@@ -4,7 +4,6 @@ import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.admin.AdminServer;
 import io.scrimplb.app.platform.admin.AdminSources;
-import io.scrimplb.app.platform.api.ConfigResources;
 import io.scrimplb.app.platform.api.CredentialResources;
 import io.scrimplb.app.platform.api.LogLevel;
 import io.scrimplb.app.platform.api.OverrideCleaner;
@@ -384,7 +383,6 @@ public final class BalancerCore {
         return Feature.onOpen(to -> {
             to.addListener(new BackendChanges(this::report));
 
-            to.addResources(new ConfigResources(store(), config.rules(), roster).resources());
             to.addResources(new ProcessResources(new LogLevel()).resources());
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(new EffectiveConfigResources(

@@ -1,6 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.routing.status.ClusterEvent;
@@ -67,10 +68,10 @@ public interface BalancerExtension {
     }
 
     /**
-     * Returns the path of the API call with which an administrator of this process can undo the change that an event's
+     * Returns the path of the API call with which a caller can undo the change that an event's
      * revision names, or empty if this extension cannot undo it.
      */
-    default Optional<String> undoPath(String revision) {
+    default Optional<String> undoPath(String revision, Caller caller) {
         return Optional.empty();
     }
 

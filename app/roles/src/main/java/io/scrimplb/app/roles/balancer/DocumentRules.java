@@ -21,11 +21,13 @@ import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
-import io.scrimplb.app.platform.store.LostProtection;
+import io.scrimplb.app.platform.store.EditedDefinitions;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.app.platform.store.Verdict;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.LocalAddresses;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -33,17 +35,23 @@ import io.scrimplb.app.routing.loss.LossPrediction;
 import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.routing.registry.Trial;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -52,6 +60,8 @@ public final class DocumentRules implements ConfigurationRules {
 
     /** Timeout for an answer of the control thread. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private static final long ASK_AGAIN_MILLIS = 50;
 
     /** Protocols of applications whose requests the load balancer does not see. */
     private static final List<String> NOT_HTTP =
@@ -130,26 +140,108 @@ public final class DocumentRules implements ConfigurationRules {
                 .toList();
     }
 
-    /** Refuses an edit that would open a restored static backend in passing, or that another load balancer cannot read. */
     @Override
-    public Optional<String> refusal(DocumentKey key, String content, Consent consent) {
-        if (DocumentContent.read(content).has(SettingsSchema.PUBLIC.name())) {
-            var obstacle = new CompletableFuture<Optional<String>>();
-            control.runAfterAnnouncements(registry -> obstacle.complete(registry.obstacleToPublic()));
-            Optional<String> found = TimeLimit.awaitOrElse(obstacle, LIMIT, Optional.empty());
-            if (found.isPresent()) {
-                return found;
+    public Verdict tryOut(List<DocumentEdit> documents, EditedDefinitions files, boolean plans) throws StoreException {
+        SharedConfig candidate = with(
+                config.parsed(),
+                documents.stream().collect(Collectors.toMap(DocumentEdit::key, DocumentEdit::textAfter)));
+        EditedDefinitions definitions = definitionsIn(candidate, documents);
+        List<DocumentEdit> overrides = documents.stream()
+                .filter(edit -> edit.key().kind().equals(DocumentSchema.APPLICATIONS))
+                .toList();
+        List<String> overridden =
+                overrides.stream().map(edit -> edit.key().name()).toList();
+        Map<String, Ending> ended = overrides.stream()
+                .collect(Collectors.toMap(
+                        edit -> edit.key().name(), edit -> endingOf(edit.key(), edit.textAfter(), edit.consent())));
+        boolean usesPublic = documents.stream()
+                .flatMap(edit -> edit.textAfter().stream())
+                .anyMatch(text -> DocumentContent.read(text).has(SettingsSchema.PUBLIC.name()));
+
+        ApplicationDefaults fromFile = config.loaded().config().loadBalancer().defaults();
+        ApplicationDefaults before = fromFile.with(config.shared());
+        ApplicationDefaults after = fromFile.with(candidate);
+        Verdict verdict = onControlThread(registry -> {
+            var trial = new Trial(registry);
+            trial.useDocuments(candidate, after);
+            ended.forEach(trial::endOverride);
+            trial.editDocuments(definitions);
+            if (usesPublic) {
+                trial.usePublic();
+            }
+            if (!trial.editFiles(files)) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    plans
+                            ? trial.verdict(
+                                    plan -> LossPrediction.between(registry.plan(), before, plan, after, overridden))
+                            : trial.withoutPlan());
+        });
+        List<String> obstacles = Stream.of(
+                        newTargets(definitions)
+                                .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream()),
+                        overridden.stream().flatMap(name -> unusableLogins(name, candidate).stream()),
+                        verdict.obstacles().stream())
+                .flatMap(Function.identity())
+                .toList();
+        return new Verdict(
+                verdict.refusal(),
+                obstacles,
+                verdict.takeovers(),
+                verdict.lostProtection(),
+                verdict.isOutdated(),
+                verdict.tried());
+    }
+
+    /** @param question returns empty if it has to be asked again, as while the process is starting */
+    private Verdict onControlThread(Function<Registry, Optional<Verdict>> question) throws StoreException {
+        for (var limit = new TimeLimit(LIMIT); !limit.isOver(); ) {
+            var answer = new CompletableFuture<Optional<Verdict>>();
+            control.runAfterAnnouncements(registry -> question.apply(registry)
+                    .ifPresentOrElse(
+                            verdict -> answer.complete(Optional.of(verdict)),
+                            () -> answer.completeOnTimeout(Optional.empty(), ASK_AGAIN_MILLIS, TimeUnit.MILLISECONDS)));
+            Optional<Verdict> verdict = TimeLimit.awaitOrElse(answer, LIMIT, Optional.empty());
+            if (verdict.isPresent()) {
+                return verdict.get();
             }
         }
-        return control.status().registry().outdated().stream()
-                .filter(outdated -> outdated.definition().application().name().equals(key.name()))
-                .flatMap(outdated -> readAlone(key, content).staticBackends().stream()
-                        .filter(outdated::isReplacedBy)
-                        .flatMap(edited ->
-                                outdated
-                                        .refusalOf(edited.withEnding(endingOf(key, Optional.of(content), consent)))
-                                        .stream()))
-                .findFirst();
+        throw new StoreException(
+                StoreException.Kind.UNAVAILABLE,
+                "nothing was changed, because the routes are not being updated; check 'scrimp status' for the reason");
+    }
+
+    /** Returns the applications of the edited documents, with the protection that each edit ends. */
+    private EditedDefinitions definitionsIn(SharedConfig candidate, List<DocumentEdit> documents) {
+        Map<String, List<Application>> endpoints =
+                config.staticBackendConfigs(candidate).stream().collect(Collectors.groupingBy(Application::name));
+        List<Application> rewritten = new ArrayList<>();
+        List<Application> changed = new ArrayList<>();
+        Set<String> removed = new HashSet<>();
+        for (DocumentEdit edit :
+                documents.stream().filter(DocumentEdit::isDefinition).toList()) {
+            String name = edit.key().name();
+            if (candidate.hasStaticBackend(name)) {
+                Ending ending = endingOf(edit.key(), edit.textAfter(), edit.consent());
+                List<Application> next = endpoints.getOrDefault(name, List.of()).stream()
+                        .map(endpoint -> endpoint.withEnding(ending))
+                        .toList();
+                rewritten.addAll(next);
+                changed.add(next.get(0));
+            } else {
+                removed.add(name);
+            }
+        }
+        return new EditedDefinitions(rewritten, changed, removed);
+    }
+
+    private Stream<Application> newTargets(EditedDefinitions edited) {
+        Set<List<String>> present = config.shared().staticBackends().stream()
+                .map(endpoint -> List.of(endpoint.name(), endpoint.endpointName()))
+                .collect(Collectors.toSet());
+        return edited.rewritten().stream()
+                .filter(endpoint -> !present.contains(List.of(endpoint.name(), endpoint.endpointName())));
     }
 
     /** Returns the protection that an edit of a document ends. Deleting an application's definition ends none. */
@@ -176,30 +268,6 @@ public final class DocumentRules implements ConfigurationRules {
                         .orElse(SettingsLayer.NONE);
             default -> SettingsLayer.NONE;
         };
-    }
-
-    @Override
-    public List<String> obstacles(DocumentKey key, String content, Consent consent) {
-        SharedConfig edited = readAlone(key, content);
-        if (key.kind().equals(DocumentSchema.APPLICATIONS)) {
-            return unusableLogins(key.name(), edited);
-        }
-        List<Application> endpoints = edited.staticBackends();
-        if (endpoints.isEmpty()) {
-            return List.of();
-        }
-        Set<String> presentTargets = config.shared().staticBackends().stream()
-                .filter(backend -> backend.name().equals(key.name()))
-                .map(Application::endpointName)
-                .collect(Collectors.toSet());
-        Stream<String> ofTargets = endpoints.stream()
-                .filter(endpoint -> !presentTargets.contains(endpoint.endpointName()))
-                .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream());
-        var ofPlan = new CompletableFuture<List<String>>();
-        Application trial = endpoints.get(0).withEnding(endingOf(key, Optional.of(content), consent));
-        control.runAfterAnnouncements(registry -> ofPlan.complete(registry.obstaclesTo(trial)));
-        return Stream.concat(ofTargets, TimeLimit.awaitOrElse(ofPlan, LIMIT, List.of()).stream())
-                .toList();
     }
 
     /** Checks the logins of an override, whose application need not exist yet. */
@@ -270,17 +338,15 @@ public final class DocumentRules implements ConfigurationRules {
     }
 
     @Override
-    public List<LostProtection> lostProtection(
-            Map<DocumentKey, Optional<String>> edits, List<Application> fileBefore, List<Application> fileAfter) {
+    public boolean removesProtection(DocumentEdit edit) {
         SharedConfigReader.Result current = config.parsed();
         return LossPrediction.of(
-                settingsWith(current.config(), edits.keySet(), fileBefore),
-                settingsWith(with(current, edits), edits.keySet(), fileAfter),
-                control.status().registry().definitions(),
-                edits.keySet().stream()
-                        .filter(key -> key.kind().equals(DocumentSchema.APPLICATIONS))
-                        .map(DocumentKey::name)
-                        .toList());
+                        settingsWith(current.config(), Set.of(), List.of()),
+                        settingsWith(with(current, Map.of(edit.key(), edit.textAfter())), Set.of(), List.of()),
+                        control.status().registry().definitions(),
+                        List.of(edit.key().name()))
+                .stream()
+                .anyMatch(loss -> !loss.protection().isEmpty());
     }
 
     private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {

@@ -1,9 +1,12 @@
 package io.scrimplb.app.routing.loss;
 
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.routing.loss.LossReports.Settings;
 import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.planner.InheritedFilter;
+import io.scrimplb.app.routing.planner.Plan;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -24,19 +27,42 @@ public final class LossPrediction {
     private LossPrediction() {}
 
     /**
-     * Returns what the applications that remain after an edit would lose through it.
+     * Returns what the applications in a trial plan have lost since the present one, including what they inherit. An
+     * application that is removed or closed loses nothing, because it is not served.
      *
      * @param overridden the applications whose overrides are edited. They count even if they have yet to appear
      */
+    public static List<LostProtection> between(
+            Plan present, ApplicationDefaults before, Plan trial, ApplicationDefaults after, List<String> overridden) {
+        Set<String> remaining = new TreeSet<>(overridden);
+        remaining.removeAll(present.definitionsInForce().keySet());
+        remaining.addAll(trial.definitionsInForce().keySet());
+        trial.closedHeirs().values().forEach(remaining::removeAll);
+        return losses(remaining, filtersIn(present, before), filtersIn(trial, after));
+    }
+
+    private static Function<String, List<FilterSpec>> filtersIn(Plan plan, ApplicationDefaults defaults) {
+        var own = LossReports.filtersIn(new Settings(defaults, List.of()), plan.definitionsInForce());
+        return name -> Stream.concat(
+                        Stream.of(name),
+                        plan.inherited().getOrDefault(name, List.of()).stream().map(InheritedFilter::from))
+                .distinct()
+                .flatMap(each -> own.apply(each).stream())
+                .toList();
+    }
+
+    /** Like {@link #between}, for an edit of settings alone. It needs no plan, and ignores inheritance. */
     public static List<LostProtection> of(
             Settings before, Settings after, Map<String, Definition> inForce, List<String> overridden) {
-        Set<String> remaining = new TreeSet<>(inForce.keySet());
-        remaining.addAll(overridden);
-        before.definitions().forEach(application -> remaining.remove(application.name()));
-        after.definitions().forEach(application -> remaining.add(application.name()));
-        Function<String, List<FilterSpec>> had = LossReports.filtersIn(before, inForce);
-        Function<String, List<FilterSpec>> left = LossReports.filtersIn(after, inForce);
-        return remaining.stream()
+        Set<String> names = new TreeSet<>(inForce.keySet());
+        names.addAll(overridden);
+        after.definitions().forEach(application -> names.add(application.name()));
+        return losses(names, LossReports.filtersIn(before, inForce), LossReports.filtersIn(after, inForce));
+    }
+
+    private static List<LostProtection> losses(
+            Set<String> names, Function<String, List<FilterSpec>> had, Function<String, List<FilterSpec>> left) {
+        return names.stream()
                 .map(name -> compare(name, had.apply(name), left.apply(name)))
                 .filter(loss -> !loss.protection().isEmpty() || loss.widened())
                 .toList();

@@ -61,8 +61,9 @@ public final class InquiryAnswer {
      * Returns why an application cannot be added, or an empty list.
      *
      * @param trial the plan in which {@code wanted} replaces the asker's present definition
+     * @param edited the definitions that the same edit replaces or removes, and that may therefore lose routes
      */
-    public List<String> obstacles(Application wanted, Plan trial) {
+    public List<String> obstacles(Application wanted, Plan trial, Set<Definition> edited) {
         String name = wanted.name();
         Set<Problem> obstacles = new LinkedHashSet<>();
         for (Route route : own(trial.admission().accepted(), name)
@@ -76,7 +77,7 @@ public final class InquiryAnswer {
         // application.
         plan.routes().served().keySet().stream()
                 .sorted(Route.ORDER)
-                .flatMap(route -> loss(route, name, trial).stream())
+                .flatMap(route -> loss(route, name, trial, edited).stream())
                 .findFirst()
                 .ifPresent(obstacles::add);
         return obstacles.isEmpty()
@@ -94,21 +95,23 @@ public final class InquiryAnswer {
                 .toList();
     }
 
-    /** Answers {@link Inquiry.Question#REWRITING}. */
-    public Placement rewriting(long number, Application edited) {
-        List<OutdatedDefinition> replaced = plan.outdated().stream()
+    /** Returns the definitions that a guard holds back, and whose place an edited one would take. */
+    public List<OutdatedDefinition> outdatedBy(Application edited) {
+        return plan.outdated().stream()
                 .filter(outdated -> outdated.definition().source().handle().equals(requester.handle())
                         && outdated.isReplacedBy(edited))
                 .toList();
+    }
+
+    /** Answers {@link Inquiry.Question#REWRITING}. */
+    public Placement rewriting(long number, Application edited) {
+        List<OutdatedDefinition> replaced = outdatedBy(edited);
         Optional<String> refusal = replaced.stream()
                 .flatMap(outdated -> outdated.refusalOf(edited).stream())
                 .findFirst();
         Optional<String> note = refusal.or(() -> replaced.stream().findFirst().map(OutdatedDefinition::advice));
         return new Placement(
-                number,
-                refusal.isPresent() ? Placement.State.REFUSED : Placement.State.FREE,
-                List.of(),
-                lines(note.orElse("")));
+                number, refusal.isPresent() ? Placement.State.REFUSED : Placement.State.FREE, lines(note.orElse("")));
     }
 
     /**
@@ -131,15 +134,14 @@ public final class InquiryAnswer {
         return new Guards(stored, plan.settings().policy(), plan.admission().accepted());
     }
 
-    /** Returns a note if something other than its own definition would protect an application. */
-    public List<String> otherProtection(String name, Plan trial) {
-        boolean isProtected = trial.application(name)
+    /** Returns whether something other than its own definition would protect an application. */
+    public boolean hasOtherProtection(String name, Plan trial) {
+        return trial.application(name)
                 .filter(application ->
                         !trial.inheritance().declinedBy(application).isEmpty()
                                 || application.first().offer().protections().stream()
                                         .anyMatch(offered -> offered.layer() == Layer.OVERRIDE))
                 .isPresent();
-        return isProtected ? List.of("the site above it or the console protects it") : List.of();
     }
 
     private List<Route> protectedRoutes(String name, Plan trial) {
@@ -186,10 +188,15 @@ public final class InquiryAnswer {
                 : problem.withArgument("source", "This application").withArgument("other", "the one from " + other);
     }
 
-    private Optional<Problem> loss(Route route, String added, Plan trial) {
+    private Optional<Problem> loss(Route route, String added, Plan trial, Set<Definition> edited) {
         MergedApplication holder = Objects.requireNonNull(plan.routes().served().get(route));
-        boolean silenced = holder.name().equals(added) && answersInPlaceOf(holder, trial);
+        long editedMembers = holder.members().stream()
+                .map(Candidate::definition)
+                .filter(edited::contains)
+                .count();
+        boolean silenced = holder.name().equals(added) && editedMembers == 0 && answersInPlaceOf(holder, trial);
         if (holder.first().isDormant()
+                || editedMembers == holder.members().size()
                 || (!silenced && trial.routes().routesOf(holder.name()).contains(route))) {
             return Optional.empty();
         }
@@ -197,14 +204,12 @@ public final class InquiryAnswer {
             return Optional.of(
                     RegistryProblem.ADD_ROUTE_TAKEN.about(added, arg("holder", holder.name()), arg("route", route)));
         }
-        boolean shared = own(holder.members(), added).count() < holder.members().size();
-        return shared ? Optional.of(RegistryProblem.ADD_NAME_TAKEN.about(added)) : Optional.empty();
+        return Optional.of(RegistryProblem.ADD_NAME_TAKEN.about(added));
     }
 
     /** Returns whether a new redirect or fixed response would answer for an application that only others define. */
     private boolean answersInPlaceOf(MergedApplication holder, Plan trial) {
         return !holder.first().onlyResponds()
-                && own(holder.members(), holder.name()).findAny().isEmpty()
                 && own(trial.admission().accepted(), holder.name()).anyMatch(Candidate::onlyResponds);
     }
 
@@ -239,7 +244,7 @@ public final class InquiryAnswer {
                                 known.options().settings(), wanted.options().settings()));
         // A shared document is in effect before anybody asks, and may have inherited settings from the file.
         if (!arrived && requester.kind() != Source.Kind.STATIC) {
-            return new Placement(number, Placement.State.FREE, List.of(), List.of());
+            return new Placement(number, Placement.State.FREE, List.of());
         }
         List<String> notes =
                 new ArrayList<>(problems(plan, name).map(Problem::details).toList());
@@ -251,15 +256,13 @@ public final class InquiryAnswer {
                 .findFirst()
                 .orElse(null);
         if (own == null || !plan.routes().routesOf(name).containsAll(own.routes())) {
-            return new Placement(
-                    number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
+            return new Placement(number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, notes);
         }
         ListenPort port = ListenPort.of(own.routes().get(0));
         if (!isOpen.test(port)) {
             return new Placement(
                     number,
                     Placement.State.REFUSED,
-                    List.of(),
                     List.of(RegistryProblem.ADD_PORT_NOT_OPEN
                             .about(name, arg("port", port))
                             .details()));
@@ -295,7 +298,7 @@ public final class InquiryAnswer {
                 .anyMatch(route -> route.kind() == Route.Kind.HTTP
                         && plan.listeners().isEncrypted(route.port())
                         && CertificateNames.isLocal(route.host()));
-        return new Placement(number, Placement.State.SERVED, urls, notes, localHttps);
+        return new Placement(number, Placement.State.SERVED, urls, notes, localHttps, Optional.empty(), List.of());
     }
 
     /** Says what an application inherits, and which others inherit its protection or decline it. */

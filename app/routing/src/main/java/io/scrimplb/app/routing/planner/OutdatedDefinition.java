@@ -44,7 +44,8 @@ public record OutdatedDefinition(Definition definition, Route route, String url,
         return protects && present.hasRoutesOf(edited) ? Optional.empty() : Optional.of(advice());
     }
 
-    String advice() {
+    /** Says what to do before the definition can be edited or moved. */
+    public String advice() {
         return definition.application().name()
                 + " has lost its protection. Before any other change, protect it again, or run 'scrimp reopen "
                 + QuotedText.forShell(url) + "'. It was served with " + ProtectionText.of(List.of(required)) + ".";

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -29,6 +30,18 @@ public record RegistryPolicy(
         SharedConfig shared) {
     public RegistryPolicy {
         forbiddenEndpoints = Set.copyOf(forbiddenEndpoints);
+    }
+
+    /** Returns the policy with other documents, and the application settings that follow from them. */
+    public RegistryPolicy with(SharedConfig documents, ApplicationDefaults defaults) {
+        var rules = new ClaimPolicy(
+                claims.allowedListenPorts(),
+                claims.allowedDomains(),
+                claims.defaultListenPort(),
+                defaults,
+                claims.tls(),
+                claims.consoleDomain());
+        return new RegistryPolicy(rules, retention, forwarding, forbiddenEndpoints, documents);
     }
 
     /**

@@ -6,14 +6,12 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Ending;
-import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
 import io.scrimplb.app.routing.planner.Definition;
@@ -179,7 +177,7 @@ public final class Registry {
             ownDefaults = defaults;
             defaultsListener.accept(defaults);
         }
-        Plan next = planFor(definitions());
+        Plan next = planFor(definitions(), policy, guards.values());
         rollouts.apply(next.rollouts());
         // Until it serves, a load balancer may lack guards, and would replace them by those of weaker definitions.
         if (accepting && caughtUp && !next.guardChanges().isEmpty()) {
@@ -200,14 +198,14 @@ public final class Registry {
         return next;
     }
 
-    private Plan planFor(List<Definition> definitions) {
+    Plan planFor(List<Definition> definitions, RegistryPolicy rules, Collection<Guard> known) {
         Set<String> ownCluster = members.present()
-                .filter(known -> !known.isBackend())
-                .map(known -> Branch.nameOf(known.member()))
+                .filter(member -> !member.isBackend())
+                .map(member -> Branch.nameOf(member.member()))
                 .collect(Collectors.toSet());
         DefaultsCheck defaults = checkDefaults();
         var settings = new PlanSettings(
-                policy,
+                rules,
                 addresses,
                 material,
                 ownCluster,
@@ -217,7 +215,7 @@ public final class Registry {
                 defaults.missing(),
                 defaults.lostProxies());
         Instant now = clock.instant();
-        return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
+        return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), known, now);
     }
 
     /** Returns the definitions of all sources, whether or not they are served. */
@@ -690,7 +688,7 @@ public final class Registry {
         return answerTo(member).map(toMember -> {
             Announcement read = decode(inquiry, toMember);
             if (read.applications().isEmpty() || !read.refusals().isEmpty()) {
-                return new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), read.refusals());
+                return new Placement(inquiry.number(), Placement.State.REFUSED, read.refusals());
             }
             Application wanted = read.applications().get(0);
             InquiryAnswer answer = answerAbout(wanted, member, toMember);
@@ -700,16 +698,7 @@ public final class Registry {
             if (inquiry.question() == Inquiry.Question.SERVING) {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
-            Plan trial = planWith(wanted, answer);
-            List<String> obstacles = wanted.options().settings().values().containsKey(SettingsSchema.PUBLIC.name())
-                    ? obstacleToPublic().map(List::of).orElseGet(() -> answer.obstacles(wanted, trial))
-                    : answer.obstacles(wanted, trial);
-            return new Placement(
-                    inquiry.number(),
-                    obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
-                    answer.newlyGuarded(wanted.name(), trial, guards.values()).stream()
-                            .toList(),
-                    obstacles.isEmpty() ? answer.otherProtection(wanted.name(), trial) : obstacles);
+            return new Trial(this).adding(inquiry.number(), wanted, answer);
         });
     }
 
@@ -725,14 +714,6 @@ public final class Registry {
                         .details());
     }
 
-    /** Returns why the application of a shared document could not be served if it were saved now. */
-    public List<String> obstaclesTo(Application document) {
-        var answer = new InquiryAnswer(plan(), staticSource(document));
-        Plan trial = planWith(document, answer);
-        // A redirect is made to answer in place of a site that is still running.
-        return document.hasPort() ? answer.obstacles(document, trial) : answer.errors(document.name(), trial);
-    }
-
     private static Announcement decode(Inquiry inquiry, InquiryAnswer toMember) {
         return AnnouncementCodec.decode(
                 new MemberDocument(0, inquiry.definition()),
@@ -743,30 +724,6 @@ public final class Registry {
         boolean isDocument =
                 member.role() == Role.LOAD_BALANCER && wanted.origin().kind() == Origin.Kind.DOCUMENT;
         return isDocument ? new InquiryAnswer(plan(), staticSource(wanted)) : toMember;
-    }
-
-    /** Plans as if the asker had saved an application now. Its endpoint is left out, because it may not exist yet. */
-    private Plan planWith(Application wanted, InquiryAnswer answer) {
-        List<Definition> definitions = definitions();
-        List<Definition> replaced = definitions.stream()
-                .filter(definition -> answer.isOwn(definition, wanted.name()))
-                .toList();
-        Origin origin = replaced.isEmpty()
-                ? wanted.origin()
-                : replaced.get(0).application().origin();
-        Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
-                .withOrigin(new Origin(
-                        wanted.origin().kind(),
-                        origin.id(),
-                        Definition.UNSAVED,
-                        List.of(),
-                        origin.consulted(),
-                        origin.configMillis(),
-                        origin.attribution(),
-                        wanted.origin().endings()));
-        definitions.removeAll(replaced);
-        definitions.add(new Definition(saved, answer.requester()));
-        return planFor(definitions);
     }
 
     /** Answers a member's {@code scrimp remove} or {@code scrimp reopen}, or returns empty if it has not announced yet. */
@@ -788,7 +745,7 @@ public final class Registry {
         InquiryAnswer answer = answerAbout(refused, member, toMember);
         return answer.undoing(
                 refused.name(),
-                planWith(refused, answer),
+                new Trial(this).define(refused, answer).plan(),
                 inquiry.subject(),
                 member.role() == Role.BACKEND,
                 guards.values(),
@@ -801,6 +758,19 @@ public final class Registry {
                 .flatMap(known -> known.toSource(monotonicClock.instant()))
                 .map(Source::isLimited)
                 .orElse(true);
+    }
+
+    /** Returns the view of this machine's application files, or empty until it has announced them. */
+    Optional<InquiryAnswer> answerToSelf() {
+        return members.present().filter(KnownMember::isSelf).findFirst().flatMap(self -> answerTo(self.member()));
+    }
+
+    RegistryPolicy policy() {
+        return policy;
+    }
+
+    Collection<Guard> guards() {
+        return guards.values();
     }
 
     private Optional<InquiryAnswer> answerTo(Member member) {

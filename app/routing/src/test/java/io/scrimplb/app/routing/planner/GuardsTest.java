@@ -251,8 +251,8 @@ class GuardsTest {
         String token = cluster.registry
                 .placement(cluster.member("one"), new Inquiry(1, Inquiry.Question.ADDING, "admin", text), port -> true)
                 .orElseThrow()
-                .urls()
-                .get(0);
+                .newGuards()
+                .orElseThrow();
         run("one", moved);
         assertThat(run("one")).isEqualTo("503");
 

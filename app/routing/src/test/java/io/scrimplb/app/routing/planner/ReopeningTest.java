@@ -136,7 +136,7 @@ class ReopeningTest {
         var placement = cluster.registry.placement(
                 cluster.member("one"), new Inquiry(1, Inquiry.Question.ADDING, "shop", definition), port -> true);
 
-        String token = placement.orElseThrow().urls().get(0);
+        String token = placement.orElseThrow().newGuards().orElseThrow();
         cluster.backend("one", added);
         cluster.registry.spec();
         cluster.backend("one");

@@ -189,7 +189,7 @@ public final class Announcer implements Feature, MembershipEvents {
     /**
      * Returns the errors and warnings about an application's definition, such as a host name that cannot be resolved.
      */
-    List<String> problems(String application) {
+    public List<String> problems(String application) {
         return offered.problems().stream()
                 .filter(problem -> problem.argument(Problem.APPLICATION).equals(application))
                 .map(Problem::details)
@@ -197,7 +197,7 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /** Returns the application's local ports, sockets and directories that cannot be used. Blocks for up to a few seconds. */
-    List<Problem> unusableTargets(String name) {
+    public List<Problem> unusableTargets(String name) {
         List<Problem> problems = new ArrayList<>(local.checkNow(name));
         for (Application endpoint : announcement().applications()) {
             if (endpoint.name().equals(name) && probe.isSilent(endpoint)) {

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Supplies, finds and saves the files in {@code apps.d}. Thread-safe. */
-final class ApplicationFiles implements ApplicationSource {
+public final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -128,17 +128,17 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /** See {@link ApplicationDirectory#find}. */
-    Optional<ApplicationFile> find(String name) {
+    public Optional<ApplicationFile> find(String name) {
         return source.flatMap(files -> files.directory().find(name));
     }
 
     /** See {@link ApplicationDirectory#file}. */
-    synchronized ApplicationFile named(String fileName) throws IOException {
+    public synchronized ApplicationFile named(String fileName) throws IOException {
         return open().directory().file(fileName);
     }
 
     /** Returns an empty, unsaved file for a new application. */
-    synchronized ApplicationFile create(String name) throws IOException {
+    public synchronized ApplicationFile create(String name) throws IOException {
         return open().directory().create(name);
     }
 
@@ -146,12 +146,12 @@ final class ApplicationFiles implements ApplicationSource {
      * Returns whether {@code origin} is an application file that defines the given application. The main configuration
      * file does not count. Performs no file I/O.
      */
-    boolean defines(String name, ValueOrigin origin) {
+    public boolean defines(String name, ValueOrigin origin) {
         return origin(name).equals(Optional.of(origin));
     }
 
     /** Extends {@code allowed-dirs}, and returns a note for the operator about each path. */
-    synchronized List<String> allow(List<Path> paths) throws IOException {
+    public synchronized List<String> allow(List<Path> paths) throws IOException {
         if (paths.isEmpty()) {
             return List.of();
         }
@@ -163,7 +163,7 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /** Undoes {@link #allow}. */
-    synchronized void disallow(List<Path> paths) {
+    public synchronized void disallow(List<Path> paths) {
         try {
             if (!paths.isEmpty()) {
                 AddedDirs added = addedDirs();
@@ -186,7 +186,7 @@ final class ApplicationFiles implements ApplicationSource {
      * Saves a file and rereads its directory. When this method returns, the process is using the application's new
      * definition.
      */
-    synchronized void save(ApplicationFile file, String application) throws IOException {
+    public synchronized void save(ApplicationFile file, String application) throws IOException {
         DirectoryApplications files = open();
         if (Files.notExists(files.directory().path())) {
             Files.createDirectories(files.directory().path());
@@ -196,7 +196,7 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /** See {@link DirectoryApplications#addEnding}. */
-    void addEnding(String application, Ending ending) {
+    public void addEnding(String application, Ending ending) {
         source.filter(DirectoryApplications::isStarted).ifPresent(files -> files.addEnding(application, ending));
     }
 

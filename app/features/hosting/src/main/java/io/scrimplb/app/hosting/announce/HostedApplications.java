@@ -21,6 +21,7 @@ import io.scrimplb.app.routing.local.LoadBalancerAddresses;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
@@ -49,7 +50,7 @@ public final class HostedApplications {
     private final LocalApplications local;
     private final Announcer announcer;
     private final ConfiguredApplications configured;
-    private final ApplicationChanges changes;
+    private final ApplicationFiles applicationFiles;
     private final Deploys deploys;
     private final Optional<ContainerWatcher> containers;
     private final Launcher launcher;
@@ -101,7 +102,7 @@ public final class HostedApplications {
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        var applicationFiles = new ApplicationFiles(loaded, files);
+        this.applicationFiles = new ApplicationFiles(loaded, files);
         sources.add(applicationFiles);
         config.backend()
                 .mountedDirectory(files.map(own -> own.path("")))
@@ -126,8 +127,6 @@ public final class HostedApplications {
                 files.map(own -> own.file("deploys.json", "scrimp deploy --to fails")),
                 Worker.named("deploys"),
                 System::nanoTime);
-        this.changes =
-                new ApplicationChanges(applicationFiles, state, announcer, deploys, containers, audience::membership);
         offered.onDefinitions(deploys::definitionsChanged);
         announcer.onAnnounced(() ->
                 tunnels.setOffering(!announcer.announcement().applications().isEmpty()));
@@ -150,8 +149,13 @@ public final class HostedApplications {
         return deploys;
     }
 
-    public ApplicationChanges changes() {
-        return changes;
+    public ApplicationFiles applicationFiles() {
+        return applicationFiles;
+    }
+
+    /** Returns the cluster, once this process has joined it. */
+    public Optional<Membership> membership() {
+        return audience.membership();
     }
 
     /** Returns all features in the order in which they must be opened. */
@@ -178,7 +182,7 @@ public final class HostedApplications {
     }
 
     private void open(FeatureContext context) {
-        context.addListener(changes);
+
         if (files.isPresent()) {
             announcer.drains().reports().restoreDrains(files.get());
         }

@@ -15,7 +15,7 @@ import java.util.Optional;
 public final class TargetHosts {
     private final Optional<ContainerWatcher> containers;
 
-    TargetHosts(Optional<ContainerWatcher> containers) {
+    public TargetHosts(Optional<ContainerWatcher> containers) {
         this.containers = containers;
     }
 
@@ -32,7 +32,7 @@ public final class TargetHosts {
      * Returns the container that the host name of an HTTP endpoint stands for. Other protocols keep their host name,
      * because a certificate may be checked against it.
      */
-    Optional<String> containerOf(Application endpoint) {
+    public Optional<String> containerOf(Application endpoint) {
         return Optional.ofNullable(endpoint.host())
                 .filter(host -> endpoint.protocol() == ApplicationProtocol.HTTP)
                 .filter(host -> IpLiteral.parse(host).isEmpty() && !NetworkTypes.isLoopback(host))

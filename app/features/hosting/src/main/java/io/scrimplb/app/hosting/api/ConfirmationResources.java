@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.api;
 
-import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.edit.Inquiries;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
@@ -26,12 +26,12 @@ public final class ConfirmationResources implements Resource.Handler {
     public record Unconfirmed(List<String> routes, String revision) {}
 
     private final Optional<ContainerWatcher> watcher;
-    private final ApplicationChanges changes;
+    private final Inquiries inquiries;
     private final Supplier<ApplicationDefaults> defaults;
 
     ConfirmationResources(
-            Optional<ContainerWatcher> watcher, ApplicationChanges changes, Supplier<ApplicationDefaults> defaults) {
-        this.changes = changes;
+            Optional<ContainerWatcher> watcher, Inquiries inquiries, Supplier<ApplicationDefaults> defaults) {
+        this.inquiries = inquiries;
         this.watcher = watcher;
         this.defaults = defaults;
     }
@@ -61,7 +61,7 @@ public final class ConfirmationResources implements Resource.Handler {
                         "the confirmation cannot be saved (" + IoErrorText.text(e)
                                 + "); set docker.traefik-confirmed to true instead");
             }
-            changes.awaitRoutes();
+            inquiries.awaitRoutes();
             LoggerFactory.getLogger(ConfirmationResources.class)
                     .info(
                             "{} has confirmed the use of Traefik's labels",

@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.api;
 
-import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.hosting.edit.FileDrafts;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
@@ -28,11 +28,11 @@ final class ContainerResource implements Resource.Handler {
     record Listing(boolean watched, List<Running> containers, Optional<String> network) {}
 
     private final Optional<ContainerWatcher> watcher;
-    private final ApplicationChanges changes;
+    private final FileDrafts drafts;
 
-    ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) {
+    ContainerResource(Optional<ContainerWatcher> watcher, FileDrafts drafts) {
         this.watcher = watcher;
-        this.changes = changes;
+        this.drafts = drafts;
     }
 
     Resource resource() {
@@ -44,7 +44,7 @@ final class ContainerResource implements Resource.Handler {
         if (!request.caller().ownsProcess()) {
             return LocalApplicationResources.FORBIDDEN;
         }
-        Map<String, List<String>> applications = changes.defined().values().stream()
+        Map<String, List<String>> applications = drafts.defined().values().stream()
                 .flatMap(defined -> defined.endpoints().stream())
                 .filter(Application::hasContainerAddress)
                 .collect(Collectors.groupingBy(

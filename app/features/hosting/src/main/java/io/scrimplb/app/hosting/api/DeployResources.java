@@ -2,11 +2,11 @@ package io.scrimplb.app.hosting.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.hosting.announce.ApplicationChanges;
 import io.scrimplb.app.hosting.deploy.DeployRefused;
 import io.scrimplb.app.hosting.deploy.DeployRequest;
 import io.scrimplb.app.hosting.deploy.DeployStatus;
 import io.scrimplb.app.hosting.deploy.Deploys;
+import io.scrimplb.app.hosting.edit.FileWrites;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
@@ -62,11 +62,11 @@ public final class DeployResources {
     public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
 
     private final Deploys deploys;
-    private final ApplicationChanges changes;
+    private final FileWrites files;
 
-    DeployResources(Deploys deploys, ApplicationChanges changes) {
+    DeployResources(Deploys deploys, FileWrites files) {
         this.deploys = deploys;
-        this.changes = changes;
+        this.files = files;
     }
 
     public List<Resource> resources() {
@@ -134,7 +134,7 @@ public final class DeployResources {
                     "only root and the user that runs this process may set a new target; run the"
                             + " command as one of those users on the application's machine, or send the admin-token"));
         }
-        return ApplicationTarget.path(target).flatMap(changes::exposure).map(why -> Reply.text(409, why));
+        return ApplicationTarget.path(target).flatMap(files::exposure).map(why -> Reply.text(409, why));
     }
 
     private static DeployRequest read(JsonNode body) throws BadValueException {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.api;
 
-import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.hosting.edit.Inquiries;
+import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
@@ -9,7 +10,12 @@ import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.routing.planner.DefaultsCheck;
+import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.Placement;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,10 +35,10 @@ public final class ReopenResource implements Resource.Handler {
     /** @param effects lines of text that say what becomes public */
     public record Reopened(List<String> effects) {}
 
-    private final ApplicationChanges changes;
+    private final Inquiries inquiries;
 
-    ReopenResource(ApplicationChanges changes) {
-        this.changes = changes;
+    ReopenResource(Inquiries inquiries) {
+        this.inquiries = inquiries;
     }
 
     Resource resource() {
@@ -46,7 +52,7 @@ public final class ReopenResource implements Resource.Handler {
         }
         String route = request.exactJson(Request.class).route();
         try {
-            List<String> effects = route.length() > MAX_CHARS ? List.of() : changes.reopen(route, request.isDryRun());
+            List<String> effects = route.length() > MAX_CHARS ? List.of() : reopen(route, request.isDryRun());
             if (effects.isEmpty()) {
                 return Reply.text(
                         409,
@@ -59,8 +65,48 @@ public final class ReopenResource implements Resource.Handler {
             }
             return Reply.jsonLine(200, new Reopened(effects))
                     .withChangeIf(!request.isDryRun(), Change.of(Change.Kind.CONFIGURATION, route, "reopened"));
-        } catch (ApplicationChanges.RefusedException e) {
+        } catch (RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * Reopens the closed routes of a host, a pattern or a URL.
+     *
+     * @param dryRun whether only to tell what would happen
+     * @return lines of text that say what becomes public
+     */
+    private List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
+        Optional<String> skipped = Inquiry.isPattern(hostOrUrl) ? describeSkipped(hostOrUrl) : Optional.empty();
+        List<String> notes = inquiries
+                .askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+                .notes();
+        if (notes.isEmpty() && skipped.isPresent()) {
+            throw new RefusedException("nothing was reopened. " + skipped.get());
+        }
+        return Stream.concat(notes.stream(), skipped.stream()).toList();
+    }
+
+    /**
+     * Names the routes that a pattern skips, if there are any.
+     *
+     * @throws RefusedException if one load balancer would end a guard that keeps an application closed on another
+     */
+    private Optional<String> describeSkipped(String pattern) throws RefusedException {
+        List<List<String>> lists = inquiries.askEach(Inquiry.Question.CLOSED, pattern, "").stream()
+                .map(Placement::skipped)
+                .distinct()
+                .toList();
+        String routes = lists.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+        if (lists.size() > 1) {
+            throw new RefusedException(
+                    "nothing was reopened, because the load balancers differ in which of these routes"
+                            + " an application would then serve: " + routes
+                            + ". Reopen them by their URLs, or use a narrower pattern");
+        }
+        return routes.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Skipped, because an application would then serve them: " + routes
+                        + ". Reopen these by their URLs.");
     }
 }

@@ -1,25 +1,22 @@
 package io.scrimplb.app.hosting.api;
 
-import io.scrimplb.app.hosting.announce.ApplicationChanges;
-import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
-import io.scrimplb.app.hosting.announce.UserRemoval;
+import io.scrimplb.app.hosting.edit.Author;
+import io.scrimplb.app.hosting.edit.Editing;
+import io.scrimplb.app.hosting.edit.UserRemoval;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
-import java.util.Optional;
 
 /** Takes a user out of all applications that this process can edit. Thread-safe. */
 public final class UserResource implements Resource.Handler {
     public static final String PATH = "/api/v1/users";
 
-    private final ApplicationChanges changes;
-    private final Optional<UserRemoval.Cluster> cluster;
+    private final Editing editing;
 
-    UserResource(ApplicationChanges changes, Optional<UserRemoval.Cluster> cluster) {
-        this.changes = changes;
-        this.cluster = cluster;
+    UserResource(Editing editing) {
+        this.editing = editing;
     }
 
     Resource resource() {
@@ -36,7 +33,7 @@ public final class UserResource implements Resource.Handler {
         }
         String user = request.variable("name");
         var author = new Author(request.caller().author(), "removed a user");
-        UserRemoval.Result result = new UserRemoval(user, author, changes).run(cluster);
+        UserRemoval.Result result = new UserRemoval(user, author, editing).run();
         return Reply.jsonLine(200, result)
                 .withChangeIf(
                         !result.changed().isEmpty(),

@@ -114,6 +114,11 @@ final class AddOptions {
         return isPublic.getAsBoolean();
     }
 
+    /** Returns the keys that {@code --unset} removes. */
+    List<String> unset() {
+        return unset.get();
+    }
+
     /** Returns the query with which a request ends the protection that {@code --unset} removes. */
     String consentQuery() {
         return unset.get().isEmpty() ? "" : "?" + Consent.PARAMETER + "=true";

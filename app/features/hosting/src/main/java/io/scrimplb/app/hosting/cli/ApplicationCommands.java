@@ -3,12 +3,14 @@ package io.scrimplb.app.hosting.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.api.EditResources;
+import io.scrimplb.app.hosting.api.EditResources.Added;
+import io.scrimplb.app.hosting.api.EditResources.Done;
+import io.scrimplb.app.hosting.api.EditResources.Settings;
 import io.scrimplb.app.hosting.api.LocalApplicationResources;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.AddRequest;
-import io.scrimplb.app.hosting.api.LocalApplicationResources.Added;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.Checked;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.Definition;
-import io.scrimplb.app.hosting.api.LocalApplicationResources.Done;
 import io.scrimplb.app.hosting.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
@@ -24,10 +26,8 @@ import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
-import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
-import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.planner.InheritedFilter;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -40,10 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -85,131 +82,112 @@ public final class ApplicationCommands {
         Supplier<String> written = CommandSpecs.argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.setAction(spec, () -> {
             ApplicationFlag flag = parse(written.get());
-            String name = ApplicationVersion.nameIn(flag.name());
-            AdminClient process = search(context, flags).one().orElseThrow();
-            String refused = name + " was not added: ";
-            if (flag.text().matches("[^=,]*=?")
-                    && options.changesAccess()
-                    && changeSharedAccess(process, flag, options)) {
-                return ExitCode.OK;
-            }
-            Optional<Definition> present = definition(process, name, refused);
-            if (present.isEmpty() && flag.target().isEmpty() && !options.redirects()) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "this machine has no application " + name + "; to create it, specify " + name
-                                + "=PORT,DOMAIN. 'scrimp show' lists the existing applications");
-            }
-            JsonNode presentKeys = present.flatMap(Definition::keys).orElse(MissingNode.getInstance());
-            KeyChanges keys = options.apply(flag, presentKeys);
-            ObjectNode changes = keys.changes();
-            if (options.isPublic()) {
-                // Naming the key ends lost protection even if the file has had it all along.
-                changes.put(AddOptions.PUBLIC, true);
-            }
-            var request = new AddRequest(flag.text(), Optional.of(changes), present.map(Definition::revision));
-            refused = present.isEmpty() ? refused : name + " was not changed: ";
-            AdminClient.Reply reply =
-                    send(process, "POST", LocalApplicationResources.PATH + options.consentQuery(), Json.text(request));
-            if (!reply.ok()) {
-                throw failure(process, reply, refused);
-            }
-            printSaved(process, name, reply);
-            printNotes(options.redirectNotes(flag, presentKeys, keys));
-            printNotes(options.resultingLists(keys));
+            add(search(context, flags).one().orElseThrow(), flag, options);
             return ExitCode.OK;
         });
     }
 
-    /**
-     * Changes who may use an application in the shared configuration, as the console does. Returns false if the
-     * application's own file is the place for that, or if the process is a backend.
-     */
-    private boolean changeSharedAccess(AdminClient process, ApplicationFlag flag, AddOptions options)
-            throws IOException {
+    private void add(AdminClient process, ApplicationFlag flag, AddOptions options)
+            throws IOException, InterruptedException {
         String name = ApplicationVersion.nameIn(flag.name());
-        String encoded = ProcessApi.encoded(name);
-        ProcessApi api = new ProcessApi(process);
-        Optional<ObjectNode> known =
-                api.find(EffectiveConfigResources.PATH + "/" + encoded + "/access", ObjectNode.class);
-        EverydayAccess access =
-                known.map(json -> ProcessApi.bind(json, EverydayAccess.class)).orElse(null);
-        AdminClient.Reply file = send(process, "GET", path(name), "");
-        int status = file.status();
-        if (access == null && status == CONFLICT) {
-            throw new CommandFailure(name + " was not changed: " + file.text()
-                    + ". Or run this on a load balancer that serves it: scrimp add " + QuotedText.forShell(name)
-                    + options.accessOptions());
+        Optional<Settings> known = settings(process, name);
+        // What is defined elsewhere can get its protection here. With anything else, it gets one more definition.
+        boolean onlyProtects = flag.text().matches("[^=,]*=?") && options.changesAccess();
+        Optional<Settings> present = known.filter(
+                found -> found.editable() || (onlyProtects && found.access().isPresent()));
+        Optional<String> fixed = known.flatMap(Settings::fixed).filter(reason -> present.isEmpty());
+        if (fixed.isPresent()) {
+            throw new CommandFailure(
+                    onlyProtects
+                            ? name + " was not changed: " + fixed.get()
+                                    + ". Or run this on a load balancer that serves it: scrimp add "
+                                    + QuotedText.forShell(name) + options.accessOptions()
+                            : name + " was not added: " + fixed.get());
         }
-        if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
-            return false;
+        if (present.isEmpty() && flag.target().isEmpty() && !options.redirects()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "this machine has no application " + name + "; to create it, specify " + name
+                            + "=PORT,DOMAIN. 'scrimp show' lists the existing applications");
         }
-        // An override takes over the keys of the definition only if it protects all of their paths.
-        boolean takesOver = EverydayAccess.haveSamePaths(access.defined(), access.inForce())
-                && ProtectedPaths.cover(
-                        options.protectedPathsAfter(access.inForce()), ProtectedPaths.in(access.defined()));
-        ObjectNode present = (takesOver ? access.inForce() : access.overridingWithPaths()).deepCopy();
-        if (known.orElseThrow().path(AddOptions.PUBLIC).asBoolean() && !options.isPublic()) {
-            present.put(AddOptions.PUBLIC, true);
-        }
-        KeyChanges keys = options.apply(flag, present);
-        if (keys.accessKeys().isEmpty() && !keys.protectedPaths().isEmpty()) {
+        JsonNode presentKeys =
+                present.<JsonNode>map(found -> keysToChange(found, options)).orElse(MissingNode.getInstance());
+        KeyChanges keys = options.apply(flag, presentKeys);
+        if (present.filter(Settings::hasSharedAccess).isPresent()
+                && keys.accessKeys().isEmpty()
+                && !keys.protectedPaths().isEmpty()) {
             throw new CommandFailure(name + " was not changed: --protected-paths needs --password, --login or --allow."
                     + " To limit the protection that its labels or its file set, set protected-paths there");
         }
-        ObjectNode patch = keys.changes();
-        if (patch.remove(ProtectedPaths.NAME) != null) {
-            // Other paths apply only to the keys that the override has itself.
-            keys.accessKeys().stream()
-                    .filter(key -> !access.overriding().has(key))
-                    .forEach(key -> patch.set(key, keys.get(key)));
+        ObjectNode changes = keys.changes();
+        if (options.isPublic()) {
+            // Naming the key ends lost protection even if the application has had it all along.
+            changes.put(AddOptions.PUBLIC, true);
         }
-        Set<String> replaced = new TreeSet<>(access.replaced());
-        for (String key : patch.propertyStream().map(Map.Entry::getKey).toList()) {
-            if (!EverydayAccess.KEYS.contains(key) && !key.equals(AddOptions.PUBLIC)) {
-                throw new CommandFailure(name + " was not changed: change " + key + " with a command of its own");
-            }
-            if (patch.path(key).isNull() && replaced.contains(key)) {
-                // Unsetting a replacement returns to the definition's own value.
-                replaced.remove(key);
-            } else if (takesOver && access.defined().has(key)) {
-                replaced.add(key);
-            }
+        AdminClient.Reply reply = present.isEmpty()
+                ? send(
+                        process,
+                        "POST",
+                        LocalApplicationResources.PATH + options.consentQuery(),
+                        Json.text(new AddRequest(flag.text(), Optional.of(changes), Optional.empty())))
+                : send(
+                        process,
+                        "PATCH",
+                        settingsPath(flag.name()) + options.consentQuery(),
+                        Json.text(new EditResources.Request(
+                                Optional.of(flag.text().replaceFirst("^[^=]*=?", "")),
+                                Optional.of(changes),
+                                Optional.empty(),
+                                present.map(Settings::revision),
+                                options.unset(),
+                                false,
+                                true,
+                                false,
+                                Optional.empty())));
+        if (!reply.ok()) {
+            throw failure(process, reply, name + (present.isEmpty() ? " was not added: " : " was not changed: "));
         }
-        if (replaced.isEmpty()) {
-            patch.putNull("replace");
-        } else {
-            replaced.forEach(patch.putArray("replace")::add);
-            replaced.stream()
-                    .filter(patch::has)
-                    .forEach(key -> patch.withObjectProperty("replaced-hashes").put(key, CopiedEntries.RENEW));
-        }
-        boolean hasOwnKey = EverydayAccess.KEYS.stream()
-                .anyMatch(key -> patch.has(key)
-                        ? patch.hasNonNull(key)
-                        : access.overriding().has(key));
-        if (hasOwnKey && !keys.protectedPaths().isEmpty()) {
-            patch.set(ProtectedPaths.NAME, keys.get(ProtectedPaths.NAME));
-        } else {
-            patch.putNull(ProtectedPaths.NAME);
-        }
-        api.patch("/api/v1/config/applications/" + encoded + options.consentQuery(), patch);
-        context.out().println(name + " is changed in the shared configuration");
+        Added added = ProcessApi.bind(reply.json(), Added.class);
+        printSaved(process, name, added);
+        printNotes(options.redirectNotes(flag, presentKeys, keys));
         printNotes(options.resultingLists(keys));
-        printNotes(EverydayAccess.KEYS.stream()
-                .filter(key -> access.defined().has(key) && patch.has(key))
-                .map(key -> key + " in the labels or the file of " + name
-                        + (replaced.contains(key)
-                                ? " is changed by this; --unset " + QuotedText.forShell(key) + " returns to it"
-                                : patch.hasNonNull(key) ? " applies as well" : " applies again"))
-                .toList());
-        List<InheritedFilter> inherited = api.find(
-                        EffectiveConfigResources.PATH + "/" + encoded + "/access", ObjectNode.class)
-                .filter(json -> json.has("inherited"))
-                .map(json -> Json.readList(json.get("inherited"), InheritedFilter.class))
-                .orElse(List.of());
-        printNotes(InheritedFilter.describe(name, inherited).stream().toList());
-        return true;
+        if (added.urls().isEmpty()) {
+            settings(process, name).ifPresent(now -> printAccessNotes(name, now, changes));
+        }
+    }
+
+    /** Options that protect fewer paths than the definition does add to its protection, and so do not start from its lists. */
+    private static ObjectNode keysToChange(Settings present, AddOptions options) {
+        ObjectNode keys = present.settings().deepCopy();
+        present.access()
+                .filter(access -> present.hasSharedAccess())
+                .filter(access -> !EverydayAccess.haveSamePaths(access.defined(), access.inForce())
+                        || !ProtectedPaths.cover(
+                                options.protectedPathsAfter(access.inForce()), ProtectedPaths.in(access.defined())))
+                .ifPresent(access -> keys.remove(EverydayAccess.KEYS).setAll(access.overridingWithPaths()));
+        return keys;
+    }
+
+    /** Says how the changed shared settings relate to the definition's own, and what is inherited. */
+    private void printAccessNotes(String name, Settings now, ObjectNode changes) {
+        now.access()
+                .ifPresent(access -> printNotes(EverydayAccess.KEYS.stream()
+                        .filter(key -> access.defined().has(key) && changes.has(key))
+                        .map(key -> key + " in the labels or the file of " + name
+                                + (access.replaced().contains(key)
+                                        ? " is changed by this; --unset " + QuotedText.forShell(key) + " returns to it"
+                                        : access.overriding().has(key) ? " applies as well" : " applies again"))
+                        .toList()));
+        printNotes(InheritedFilter.describe(name, now.inherited()).stream().toList());
+    }
+
+    /** Fetches what can be edited of an application. Returns empty for an unknown one. */
+    private static Optional<Settings> settings(AdminClient process, String name) throws IOException {
+        return fetch(process, settingsPath(name), Settings.class, name + " was not changed: ");
+    }
+
+    private static String settingsPath(String name) {
+        return EditResources.PATH + "/" + ProcessApi.encoded(name);
     }
 
     public CommandSpec edit() {
@@ -228,7 +206,7 @@ public final class ApplicationCommands {
             String refused = name + " was not changed: ";
             ProcessSearch search = search(context, flags);
             for (AdminClient process : search.all()) {
-                Optional<Definition> definition = definition(process, name, refused);
+                Optional<Definition> definition = fetch(process, path(name), Definition.class, refused);
                 if (definition.isPresent()) {
                     return edit(process, definition.get(), refused);
                 }
@@ -253,7 +231,7 @@ public final class ApplicationCommands {
                 AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
                     draft.discard();
-                    printSaved(process, name, reply);
+                    printSaved(process, name, ProcessApi.bind(reply.json(), Added.class));
                     return ExitCode.OK;
                 }
                 if (reply.status() != INVALID) {
@@ -270,15 +248,15 @@ public final class ApplicationCommands {
         }
     }
 
-    /** Fetches an application's definition file from the running process. Returns empty for an unknown application. */
-    private static Optional<Definition> definition(AdminClient process, String name, String refused)
+    /** Returns empty if the process does not know the application. */
+    private static <T> Optional<T> fetch(AdminClient process, String path, Class<T> type, String refused)
             throws IOException {
-        AdminClient.Reply reply = send(process, "GET", path(name), "");
+        AdminClient.Reply reply = send(process, "GET", path, "");
         if (!reply.ok() && reply.status() != NOT_FOUND) {
             throw failure(process, reply, refused);
         }
         // Avoid reply.json(), which sanitizes strings for terminal output. The file's text must be preserved exactly.
-        return reply.ok() ? Optional.of(ProcessApi.bind(Json.parse(reply.body()), Definition.class)) : Optional.empty();
+        return reply.ok() ? Optional.of(ProcessApi.bind(Json.parse(reply.body()), type)) : Optional.empty();
     }
 
     /** Returns the errors in an application's file, as far as this user may read the file. */
@@ -291,9 +269,12 @@ public final class ApplicationCommands {
         return LocalApplicationResources.PATH + "/" + ProcessApi.encoded(name);
     }
 
-    private void printSaved(AdminClient process, String name, AdminClient.Reply reply)
-            throws IOException, InterruptedException {
-        Added added = ProcessApi.bind(reply.json(), Added.class);
+    private void printSaved(AdminClient process, String name, Added added) throws InterruptedException {
+        if (added.urls().isEmpty()) {
+            context.out().println(name + " is changed in the shared configuration");
+            printNotes(added.notes());
+            return;
+        }
         Checked checked = check(process, name);
         if (checked.state() == Placement.State.PENDING) {
             context.printHint("Waiting for the certificate ...");

@@ -1,8 +1,8 @@
 package io.scrimplb.app.hosting.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.hosting.announce.UserRemoval;
 import io.scrimplb.app.hosting.api.UserResource;
+import io.scrimplb.app.hosting.edit.UserRemoval;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.CommandContext;

@@ -49,7 +49,7 @@ public final class CheckAnswers implements MembershipEvents {
                     .toList();
             List<String> notes =
                     findings.stream().map(Problem::details).distinct().toList();
-            answers.accept(member.id(), new Placement(inquiry.number(), state(findings), List.of(), notes));
+            answers.accept(member.id(), new Placement(inquiry.number(), state(findings), notes));
         } finally {
             synchronized (this) {
                 running.remove(member.id());

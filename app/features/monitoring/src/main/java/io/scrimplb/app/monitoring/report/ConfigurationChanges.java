@@ -12,8 +12,6 @@ import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** Records changes to the shared configuration and their authors in the {@link EventLog}. Thread-safe. */
 public final class ConfigurationChanges implements Consumer<Configuration> {
     private final EventLog events;
-
-    /** The document of each current revision. */
-    private final Map<String, DocumentKey> known = new HashMap<>();
 
     private @Nullable Configuration before;
 
@@ -37,7 +32,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         Difference<Document> changed = now.since(before == null ? Configuration.EMPTY : before);
         for (Document document : changed.added()) {
             Revision current = document.current();
-            if (before != null && !known.containsKey(current.id())) {
+            if (before != null && isNew(before.revision(current.key()), current)) {
                 events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
@@ -49,11 +44,12 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                 reportLosses(before.documents().get(current.key()), document);
             }
         }
-        changed.removed().forEach(document -> known.remove(document.current().id()));
-        changed.added()
-                .forEach(document ->
-                        known.put(document.current().id(), document.current().key()));
         before = now;
+    }
+
+    private static boolean isNew(Optional<Revision> seen, Revision current) {
+        return !seen.map(Revision::id).equals(Optional.of(current.id()))
+                && !current.comment().startsWith(Revision.PART);
     }
 
     private void reportLosses(@Nullable Document earlier, Document document) {
@@ -68,11 +64,6 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                                 + lost.id()));
             }
         }
-    }
-
-    /** Returns the path of the API call that undoes a revision, or empty if its document has a later one. */
-    public synchronized Optional<String> undoPath(String revision) {
-        return Optional.ofNullable(known.get(revision)).map(key -> "/api/v1/config/" + key + "/revert");
     }
 
     private static ClusterEvent.Target target(DocumentKey key) {

@@ -163,9 +163,6 @@ final class SavedHistoryTest {
         assertThat(second.chart()).isNotEmpty().isEqualTo(first.chart());
         assertThat(second.balancer.events.since(ALL_EVENTS).findValuesAsText("revision"))
                 .containsExactly("r1");
-        assertThat(again.undoPath("r1")).isPresent();
-        again.accept(changed("r2"));
-        assertThat(again.undoPath("r1")).isEmpty();
         second.stop();
     }
 

@@ -36,7 +36,7 @@ public record CopiedEntries(NavigableSet<String> marks) {
     public static final String RENEW = "renew";
 
     /** In place of a key's marks, says that nothing was copied. */
-    private static final String NONE = "none";
+    public static final String NONE = "none";
 
     /** Begins the mark of the definition's {@link ProtectedPaths}. */
     private static final String PATHS = "paths.";

@@ -117,8 +117,9 @@ paths:
   /api/v1/local-changes/{id}/undo:
     post:
       summary: >-
-        Undo the last change that was made to an application through /api/v1/local-applications on this load balancer. This ends
-        the protection that the change had added. Returns 409 if its file or documents have been edited since
+        Undo the last change of an application or a document, in all places that it has written. This ends the protection
+        that the change had added. Returns 409 if a place has been edited since. A change of a file or of several places can
+        be undone only on the load balancer that made it
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, description: "The change's event and its Link header have the whole path", example: 0d4e0c1f6b7a4c55a1b2c3d4e5f60718}
         - {$ref: "#/components/parameters/DryRun"}
@@ -135,6 +136,7 @@ paths:
                   message: {type: string}
                   notes: {type: array, items: {type: string}}
                   lost-protection: {$ref: "#/components/schemas/LostProtection"}
+                  takeovers: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/Error"}
 components:
   responses:
@@ -152,4 +154,7 @@ components:
               local-https: {type: boolean, description: "True if a local name, such as nas.lan, is served over HTTPS"}
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
-              defined-in: {type: string, description: The file that was written}
+              defined-in: {type: string, description: The file or document that defines the application}
+              shared: {type: boolean, description: Whether a document of the shared configuration was saved}
+              lost-protection: {$ref: "#/components/schemas/LostProtection"}
+              takeovers: {type: array, items: {type: string}, description: "With dry-run, one line for each route that a redirect would take from a running application"}

@@ -1,10 +1,12 @@
-package io.scrimplb.app.platform.api;
+package io.scrimplb.app.hosting.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.scrimplb.app.hosting.edit.Editor;
+import io.scrimplb.app.hosting.edit.SharedDocuments;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
@@ -60,7 +62,7 @@ final class ConfigResourcesTest {
         network.join("lb-a", peers);
         store = new EmbeddedStore(new StateDirectory(directory), RULES, peers, roster);
         assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
-        resources = new ConfigResources(store, RULES, roster).resources();
+        resources = resourcesOf(store).resources();
     }
 
     @Test
@@ -88,6 +90,11 @@ final class ConfigResourcesTest {
         send("POST", "/revert", "");
 
         assertThat(text(send("GET", "", ""))).isEqualTo("{\"a\":1}\n");
+    }
+
+    private ConfigResources resourcesOf(ConfigStore used) {
+        var shared = new SharedDocuments(used, RULES);
+        return new ConfigResources(shared, new Editor(null, null, null, Optional.of(shared), Optional.empty()), roster);
     }
 
     @AfterEach
@@ -183,7 +190,7 @@ final class ConfigResourcesTest {
                 new Class<?>[] {ConfigStore.class},
                 (proxy, method, arguments) ->
                         method.getName().equals("current") ? old : method.invoke(store, arguments));
-        resources = new ConfigResources(late, RULES, roster).resources();
+        resources = resourcesOf(late).resources();
 
         Reply patched =
                 send("PATCH", "", "{\"a\":3}", "If-Match=" + second.headers().get("ETag"));
@@ -224,7 +231,7 @@ final class ConfigResourcesTest {
                     Configuration first = call.getName().equals("current") ? old.getAndSet(null) : null;
                     return first == null ? call.invoke(store, arguments) : first;
                 });
-        resources = new ConfigResources(late, RULES, roster).resources();
+        resources = resourcesOf(late).resources();
         assertThat(send(method, below, "{\"max-in-flight\":9}", "If-Match=" + seen)
                         .status())
                 .isEqualTo(412);

@@ -1,11 +1,9 @@
-package io.scrimplb.app.hosting.announce;
+package io.scrimplb.app.hosting.edit;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.hosting.announce.ApplicationChanges.RefusedException;
-import io.scrimplb.app.hosting.announce.ApplicationDocuments.Author;
-import io.scrimplb.app.hosting.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
@@ -17,34 +15,25 @@ import io.scrimplb.app.platform.config.settings.CopiedEntries;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Takes one user out of the application files of this machine and out of the shared configuration. Where labels or
  * another machine's file admit the user, an override shuts them out if it can. Used once; blocks.
  */
 public final class UserRemoval {
-    /**
-     * What a load balancer has beyond its own files.
-     *
-     * @param definitions supplies the definitions of all sources, those in force first
-     * @param absent supplies the applications whose protected routes are closed, which may be for lack of a definition
-     */
-    public record Cluster(
-            ApplicationDocuments documents,
-            Supplier<List<Definition>> definitions,
-            Supplier<ApplicationDefaults> defaults,
-            Supplier<List<String>> absent) {}
-
     /**
      * @param changed the files and documents that were changed
      * @param stillNamed the places that name the user and cannot be edited from here
@@ -61,7 +50,7 @@ public final class UserRemoval {
 
     private final String user;
     private final Author author;
-    private final ApplicationChanges changes;
+    private final Editing editing;
     private final SortedSet<String> changed = new TreeSet<>();
     private final SortedSet<String> stillNamed = new TreeSet<>();
     private final SortedSet<String> stillAdmitted = new TreeSet<>();
@@ -69,21 +58,20 @@ public final class UserRemoval {
     private final List<String> failures = new ArrayList<>();
 
     /** @param user the name that goes with a password, or an e-mail address */
-    public UserRemoval(String user, Author author, ApplicationChanges changes) {
+    public UserRemoval(String user, Author author, Editing editing) {
         this.user = user;
         this.author = author;
-        this.changes = changes;
+        this.editing = editing;
     }
 
-    /** @param cluster empty on a backend */
-    public Result run(Optional<Cluster> cluster) {
-        changes.defined().forEach((name, defined) -> {
+    public Result run() {
+        editing.drafts().defined().forEach((name, defined) -> {
             if (defined.editable()) {
-                changes.savedFile(name).ifPresent(file -> editFile(name, file));
+                editing.drafts().savedFile(name).ifPresent(file -> editFile(name, file));
             }
         });
-        changes.awaitRoutes();
-        cluster.ifPresentOrElse(this::runInCluster, this::reportOwnDefinitions);
+        editing.inquiries().awaitRoutes();
+        editing.balancer().ifPresentOrElse(this::runInCluster, this::reportOwnDefinitions);
         return new Result(
                 List.copyOf(changed),
                 List.copyOf(stillNamed),
@@ -97,17 +85,17 @@ public final class UserRemoval {
             ApplicationFile edited = file.errors().isEmpty() ? file.withEach(this::removeFrom) : file;
             if (!edited.text().equals(file.text())) {
                 // Unlike an ordinary edit, this one stays even if the application is not being served.
-                var unused = changes.checkRewriting(edited.applications());
-                changes.save(edited, name);
+                var unused = editing.editor()
+                        .apply(ChangeSet.of(new FileEdit(name, file, edited, false), ChangeSet.Scrutiny.VALID), author);
                 changed.add(file.path().toString());
             }
-        } catch (UneditableException | RefusedException e) {
+        } catch (UneditableException | RefusedException | StoreException e) {
             failures.add(file.path() + ": " + e.getMessage());
         }
     }
 
     private void reportOwnDefinitions() {
-        changes.defined().forEach((name, defined) -> {
+        editing.drafts().defined().forEach((name, defined) -> {
             if (defined.endpoints().stream().anyMatch(this::namesUser)) {
                 stillNamed.add(name + " in " + defined.origin());
                 stillAdmitted.add(name);
@@ -115,23 +103,28 @@ public final class UserRemoval {
         });
     }
 
-    private void runInCluster(Cluster cluster) {
-        ApplicationDocuments documents = cluster.documents();
-        documents.keys().filter(key -> !isOverride(key)).forEach(key -> editDocument(documents, documents.read(key)));
-
+    private void runInCluster(BalancerView cluster) {
+        SharedDocuments documents = cluster.documents();
+        keysIn(documents).filter(key -> !isOverride(key)).forEach(key -> editDocument(documents, key, content -> {}));
         List<Definition> definitions = cluster.definitions().get();
         for (Definition definition : definitions) {
             Application application = definition.application();
-            Stored override = documents.read(new DocumentKey(DocumentSchema.APPLICATIONS, application.name()));
-            takeOverLists(override.content(), cluster.defaults().get().everydayAccess(application));
-            editDocument(documents, override);
+            editDocument(
+                    documents,
+                    new DocumentKey(DocumentSchema.APPLICATIONS, application.name()),
+                    override -> takeOverLists(override, cluster.defaults().get().everydayAccess(application)));
         }
         // An override may be waiting for its application.
-        documents.keys().filter(UserRemoval::isOverride).forEach(key -> editDocument(documents, documents.read(key)));
+        keysIn(documents).filter(UserRemoval::isOverride).forEach(key -> editDocument(documents, key, content -> {}));
         report(definitions, cluster.defaults().get());
-        unchecked.addAll(cluster.absent().get());
+        // A route may be closed for lack of a definition.
+        cluster.registry().get().closedRoutes().forEach(route -> unchecked.add(route.application()));
         definitions.forEach(
                 definition -> unchecked.remove(definition.application().name()));
+    }
+
+    private static Stream<DocumentKey> keysIn(SharedDocuments documents) {
+        return documents.store().current().documents().keySet().stream();
     }
 
     private static boolean isOverride(DocumentKey key) {
@@ -155,14 +148,22 @@ public final class UserRemoval {
         }
     }
 
-    private void editDocument(ApplicationDocuments documents, Stored document) {
+    /** @param preparation changes the content before the user is taken out */
+    private void editDocument(SharedDocuments documents, DocumentKey key, Consumer<ObjectNode> preparation) {
+        Configuration seen = documents.store().current();
+        ObjectNode content = DocumentContent.read(seen.content(key).orElse("{}"));
+        preparation.accept(content);
         try {
-            if (removeFrom(document.content())) {
-                documents.replace(document, author);
-                changed.add(document.key().toString());
+            if (removeFrom(content)) {
+                var unused = editing.editor()
+                        .apply(
+                                ChangeSet.of(
+                                        documents.plan(seen, key, content, Consent.NONE), ChangeSet.Scrutiny.VALID),
+                                author);
+                changed.add(key.toString());
             }
-        } catch (RefusedException e) {
-            failures.add(document.key() + ": " + e.getMessage());
+        } catch (RefusedException | StoreException e) {
+            failures.add(key + ": " + e.getMessage());
         }
     }
 

@@ -1,8 +1,14 @@
-package io.scrimplb.app.platform.api;
+package io.scrimplb.app.hosting.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.edit.Author;
+import io.scrimplb.app.hosting.edit.ChangeSet;
+import io.scrimplb.app.hosting.edit.ChangeSet.Scrutiny;
+import io.scrimplb.app.hosting.edit.Editor;
+import io.scrimplb.app.hosting.edit.RefusedException;
+import io.scrimplb.app.hosting.edit.SharedDocuments;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Access;
@@ -11,16 +17,22 @@ import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.api.JsonDiff;
+import io.scrimplb.app.platform.api.KeyReference;
+import io.scrimplb.app.platform.api.ReplicatedReply;
+import io.scrimplb.app.platform.api.RevisionJson;
 import io.scrimplb.app.platform.config.SharedConfigReader;
-import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.store.ConfigStore;
-import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.Document;
 import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
-import io.scrimplb.app.platform.store.FormerKeys;
+import io.scrimplb.app.platform.store.DocumentPast;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.Revision;
+import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.StoreStatus;
 import io.scrimplb.io.Json;
@@ -64,6 +76,8 @@ public final class ConfigResources {
     private record Store(
             String type, @Nullable String way, @Nullable Long serial) {}
 
+    private record Preview(String message, List<JsonDiff> changes, List<LostProtection> lostProtection) {}
+
     private record HistoryEntry(@JsonUnwrapped RevisionJson metadata, String state) {}
 
     private record Comparison(
@@ -75,14 +89,14 @@ public final class ConfigResources {
 
     private final ConfigStore store;
     private final Roster roster;
-    private final ConfigChanges changes;
-    private final OverrideCleaner overrides;
+    private final SharedDocuments shared;
+    private final Editor editor;
 
-    public ConfigResources(ConfigStore store, ConfigurationRules rules, Roster roster) {
-        this.store = store;
+    public ConfigResources(SharedDocuments shared, Editor editor, Roster roster) {
+        this.store = shared.store();
         this.roster = roster;
-        this.changes = new ConfigChanges(store, rules);
-        this.overrides = new OverrideCleaner(store, rules);
+        this.shared = shared;
+        this.editor = editor;
     }
 
     public List<Resource> resources() {
@@ -123,19 +137,10 @@ public final class ConfigResources {
         } catch (IllegalArgumentException e) {
             return Reply.text(400, String.valueOf(e.getMessage()));
         } catch (StoreException e) {
-            return Reply.text(status(e.kind(), request), String.valueOf(e.getMessage()));
+            boolean isRace =
+                    e.kind() == StoreException.Kind.CHANGED && request.ifMatch().isEmpty();
+            return Reply.text(isRace ? 409 : EditResources.statusOf(e), String.valueOf(e.getMessage()));
         }
-    }
-
-    private static int status(StoreException.Kind kind, AdminRequest request) {
-        return switch (kind) {
-            case CHANGED -> request.ifMatch().isPresent() ? 412 : 409;
-            case INVALID -> 422;
-            case LIMIT -> 409;
-
-            case CLOSED, UNAVAILABLE -> 503;
-            case UNKNOWN -> 504;
-        };
     }
 
     private Reply list(AdminRequest request) {
@@ -193,28 +198,17 @@ public final class ConfigResources {
      * compare} parameter.
      */
     private Reply revision(AdminRequest request, DocumentKey key) {
-        Revision revision = find(key, request.variable(REVISION));
+        var past = new DocumentPast(store, key);
+        Revision revision = past.find(request.variable(REVISION));
         Optional<String> other = request.parameter("compare")
                 .or(() -> revision.parents().stream().findFirst())
                 .filter(id -> request.parameter("compare").isPresent()
-                        || known(key, id).isPresent());
+                        || past.known(id).isPresent());
         String state = RevisionJson.state(revision, document(key));
-        ObjectNode before = other.isPresent() ? RevisionJson.content(find(key, other.get())) : Json.object();
+        ObjectNode before = other.isPresent() ? RevisionJson.content(past.find(other.get())) : Json.object();
         List<JsonDiff> changes = JsonDiff.between(before, RevisionJson.content(revision));
         Optional<ObjectNode> content = revision.content().map(DocumentContent::read);
         return Reply.jsonLine(200, new Comparison(RevisionJson.of(revision), state, content, other, changes));
-    }
-
-    private Optional<Revision> known(DocumentKey key, String id) {
-        return store.history(key).stream()
-                .filter(revision -> revision.id().equals(id))
-                .findFirst();
-    }
-
-    private Revision find(DocumentKey key, String id) {
-        return known(key, id)
-                .orElseThrow(() -> new NoSuchElementException(key + " has no revision " + id + "; GET " + ALL + "/"
-                        + key + "/revisions lists the available revisions"));
     }
 
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException, RequestRefusedException {
@@ -231,7 +225,7 @@ public final class ConfigResources {
         boolean omitsAnother =
                 Consent.KEYS.stream().anyMatch(name -> before.has(name) && !content.has(name) && !removed.has(name));
         Consent consent = consent(request, omitsAnother ? Json.object() : removed);
-        return changes.save(request, key, Optional.of(content.toString()), changes.expected(request, key), consent);
+        return save(request, key, Optional.of(content), expected(request, key), consent);
     }
 
     private static Consent consent(AdminRequest request, ObjectNode named) {
@@ -242,26 +236,20 @@ public final class ConfigResources {
         if (store.current().content(key).isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
-        Reply reply = changes.save(
-                request, key, Optional.empty(), changes.expected(request, key), consent(request, Json.object()));
-        if (key.kind().equals(DocumentSchema.STATIC_BACKENDS) && !request.isDryRun()) {
-            var unused =
-                    overrides.clearAfterRemoval(key.name(), request.caller().author());
-        }
-        return reply;
+        return save(request, key, Optional.empty(), expected(request, key), consent(request, Json.object()));
     }
 
     /** Applies a JSON merge patch (RFC 7396), creating the document if it does not exist. */
     private Reply patch(AdminRequest request, DocumentKey key) throws StoreException, RequestRefusedException {
         ObjectNode patch = DocumentContent.read(request.text());
-        boolean repeats = changes.expected(request, key).isEmpty();
+        boolean repeats = expected(request, key).isEmpty();
         for (int tries = 1; ; tries++) {
             Optional<Revision> current = store.current().revision(key);
             ObjectNode before = current.map(RevisionJson::content).orElseGet(Json::object);
-            Optional<String> basis = changes.basis(request, key, current);
+            Optional<String> basis = basis(request, key, current);
             ObjectNode after = mergePatch(before, patch);
             try {
-                return changes.save(request, key, Optional.of(after.toString()), basis, consent(request, patch));
+                return save(request, key, Optional.of(after), basis, consent(request, patch));
             } catch (StoreException e) {
                 if (e.kind() != StoreException.Kind.CHANGED || !repeats || tries == MAX_TRIES) {
                     throw e;
@@ -291,33 +279,92 @@ public final class ConfigResources {
         return merged;
     }
 
-    /**
-     * Restores the requested revision, or by default undoes the last change.
-     */
+    /** Restores the requested revision as it is, or by default undoes the last change. */
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
-        Document document = document(key);
-        Optional<String> wanted = request.parameter(REVISION).or(() -> beforeLastChange(key, document.current()));
-        Optional<String> content = wanted.isPresent()
-                ? find(key, wanted.get()).content().map(text -> FormerKeys.renamed(key, text))
-                : Optional.empty();
-
-        Optional<String> basis = changes.basis(request, key, Optional.of(document.current()));
+        Revision current = document(key).current();
+        var past = new DocumentPast(store, key);
+        Optional<String> named = request.parameter(REVISION);
+        boolean isUndo = named.isEmpty();
+        var edit = new DocumentEdit(
+                key,
+                current.content(),
+                isUndo ? past.beforeLastChange(current) : past.contentOf(named.get()),
+                basis(request, key, Optional.of(current)),
+                isUndo ? Consent.REMOVED : consent(request, Json.object()));
         // Another application may have taken a route since, which somebody who merely undoes has not looked at.
-        boolean isUndo = request.parameter(REVISION).isEmpty();
-        return changes.saveAsItIs(
-                request, key, content, basis, isUndo ? Consent.REMOVED : consent(request, Json.object()), isUndo);
+        ChangeSet restoring = ChangeSet.of(edit, isUndo ? Scrutiny.SERVABLE : Scrutiny.VALID);
+        return run(request, new ChangeSet(restoring.subject(), List.of(), List.of(edit), restoring.scrutiny(), isUndo));
     }
 
     /**
-     * Returns the id of the revision that an undo should restore: the nearest ancestor of {@code current} with
-     * different content. Returns empty if the content has not changed since the document was created.
+     * Returns the revision required by {@code If-Match}, or empty if the header is absent or {@code *}.
+     *
+     * @throws StoreException if the header is {@code *} and the document does not exist
      */
-    private Optional<String> beforeLastChange(DocumentKey key, Revision current) {
-        Optional<String> parent = current.parents().stream().findFirst();
-        return parent.flatMap(id -> known(key, id))
-                .filter(before -> before.content().equals(current.content()))
-                .map(same -> beforeLastChange(key, same))
-                .orElse(parent);
+    private Optional<String> expected(AdminRequest request, DocumentKey key) throws StoreException {
+        if (request.ifMatch().isEmpty()) {
+            return Optional.empty();
+        }
+        String tag = request.ifMatch().get().strip();
+        if (tag.equals("*")) {
+            if (store.current().content(key).isEmpty()) {
+                throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + key);
+            }
+            return Optional.empty();
+        }
+        return Optional.of(tag.replaceFirst("^W/", "").replace("\"", ""));
+    }
+
+    /**
+     * Returns the revision ID that {@code save} needs to detect concurrent edits. Pass it as the {@code expected}
+     * argument.
+     *
+     * @param read the revision that the caller read, or empty if the document did not exist
+     * @throws StoreException if the request's {@code If-Match} header names a different revision
+     */
+    private Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read)
+            throws StoreException {
+        Edit.checkExpected(key, expected(request, key), read);
+        return Optional.of(read.map(Revision::id).orElse(Edit.NO_DOCUMENT));
+    }
+
+    /** @param content empty to delete the document */
+    private Reply save(
+            AdminRequest request,
+            DocumentKey key,
+            Optional<ObjectNode> content,
+            Optional<String> expected,
+            Consent consent)
+            throws StoreException {
+        var edit = new DocumentEdit(
+                key,
+                store.current().content(key),
+                content.map(keys -> shared.rules().completed(key, keys.toString())),
+                expected,
+                consent);
+        boolean isStrict = request.parameter("strict").equals(Optional.of("true"));
+        return run(request, ChangeSet.of(edit, isStrict ? Scrutiny.SERVABLE : Scrutiny.VALID));
+    }
+
+    private Reply run(AdminRequest request, ChangeSet edit) throws StoreException {
+        try {
+            if (request.isDryRun()) {
+                List<LostProtection> lost = editor.check(edit).lostProtection();
+                DocumentEdit document = edit.documents().get(0);
+                List<JsonDiff> changes = JsonDiff.between(
+                        DocumentContent.read(document.textBefore().orElse("{}")),
+                        DocumentContent.read(document.textAfter().orElse("{}")));
+                return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes, lost));
+            }
+            Editor.Outcome outcome = editor.apply(edit, Author.of(request));
+            SaveResult saved = outcome.saved().orElseThrow();
+            return EditResources.withRecordOf(
+                    outcome,
+                    ReplicatedReply.of(saved.replication(), RevisionJson.of(saved.revision()))
+                            .with("ETag", RevisionJson.tag(saved.revision())));
+        } catch (RefusedException e) {
+            return Reply.text(422, String.valueOf(e.getMessage()));
+        }
     }
 
     private Reply forget(AdminRequest request) {

@@ -1,0 +1,11 @@
+package io.scrimplb.app.hosting.edit;
+
+/** Thrown if something stands in the way of an edit. The message explains the reason to the user. */
+public final class RefusedException extends Exception {
+
+    private static final long serialVersionUID = 1;
+
+    public RefusedException(String message) {
+        super(message);
+    }
+}
