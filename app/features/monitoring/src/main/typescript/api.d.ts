@@ -37,13 +37,17 @@ declare namespace Api {
   type Explanation = Schemas['Explanation'];
   type History = Get<'history'>;
   type Invitation = Always<Described<'POST', 'invitations'>, 'command' | 'docker-command' | 'expires' | 'hosts'>;
-  type LocalFile = With<Get<'local-applications/{name}'>, { keys?: Keys }>;
+
   type Machine = Get<'machines'>['machines'][number];
   type NewToken = Always<Described<'POST', 'api-tokens'>, 'token' | 'expires'>;
   type Overview = With<Get<'overview'>, { applications: Application[]; totals: Totals }>;
   type Problem = Schemas['Problem'];
   type Request = Schemas['Request'];
   type Session = Get<'session'>;
+  type Settings = With<
+    Get<'application-settings/{name}'>,
+    { settings: Keys; access: Access; inherited: Access['inherited'] }
+  >;
   type Token = Get<'tokens'>['tokens'][number];
   type Totals = Always<Get<'overview'>['totals'], 'applications' | 'machines'>;
   type UploadChange = Described<'POST', 'uploaded-certificates'>;
@@ -54,7 +58,9 @@ declare namespace Api {
   type LostProtection = Schemas['LostProtection'];
 
   /** The answer to a change. A plain text becomes its message. */
-  type Change = Partial<Json<Responses['Change']> & Pick<Described<'POST', 'local-applications'>, 'notes'>>;
+  type Change = Partial<
+    Json<Responses['Change']> & Pick<Described<'POST', 'local-applications'>, 'notes' | 'takeovers'>
+  >;
 
   /** The keys that protect an application: as its definition sets them, and as they are in force. */
   type Access = With<
@@ -85,17 +91,16 @@ declare namespace Api {
     protocol?: string;
     public?: boolean | string;
     redirect?: string;
-    replace?: string[];
-    'replaced-hashes'?: Record<string, string>;
+
     'sleep-after'?: string;
     state?: string;
   }
 
   /** The calls whose path has a variable, or whose answer is narrowed above. */
   interface Narrowed {
-    [call: `GET address-scope?${string}`]: Get<'address-scope'>;
+    [call: `GET application-settings/${string}`]: Settings;
     [call: `GET applications/${string}`]: Application;
-    [call: `GET local-applications/${string}`]: LocalFile;
+
     [call: `GET reference/${string}`]: Reference;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
     [call: `DELETE uploaded-certificates/${string}`]: UploadChange;

@@ -61,11 +61,18 @@ final class ChangeEventsTest {
 
     /** The operations that need more than this test provides, each with the test that checks its event. */
     private static final Map<String, String> TESTED_ELSEWHERE = Map.of(
-            "POST certificates/{name}/renew", "CertificateResourcesTest",
-            "PUT log-level", "LogLevelTest",
-            "DELETE log-level", "LogLevelTest",
-            "POST unconfirmed-routes", "ContainersIT",
-            "POST orchestrator/forget", "OrchestratorIT");
+            "POST certificates/{name}/renew",
+            "CertificateResourcesTest",
+            "POST application-settings/{name}/share",
+            "EditingTest",
+            "PUT log-level",
+            "LogLevelTest",
+            "DELETE log-level",
+            "LogLevelTest",
+            "POST unconfirmed-routes",
+            "ContainersIT",
+            "POST orchestrator/forget",
+            "OrchestratorIT");
 
     @TempDir
     Path directory;
@@ -185,6 +192,12 @@ final class ChangeEventsTest {
         String undo = edited.headers("Link").get(0).replaceAll("<" + API + "(.*)>.*", "$1");
         assertEvent("POST " + undo, "", sentence);
         assertEvent("DELETE local-applications/notes", "", sentence);
+        assertEvent(
+                "PATCH application-settings/notes",
+                "{'target': '" + port + ",notes.test', 'settings': {'allow': '::1'}}",
+                sentence);
+
+        assertEvent("DELETE application-settings/notes", "", sentence);
     }
 
     private void reload() throws IOException {

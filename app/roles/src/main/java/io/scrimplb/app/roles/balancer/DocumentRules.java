@@ -352,7 +352,7 @@ public final class DocumentRules implements ConfigurationRules {
     private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {
         var reader = new SharedConfigReader(current);
         synchronized (candidateLock) {
-            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, 0));
+            edits.forEach((key, content) -> reader.put(key.kind(), key.name(), content, Definition.UNSAVED));
         }
         return reader.result().config();
     }

@@ -22,6 +22,7 @@ import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
 import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Edit;
@@ -206,6 +207,8 @@ public final class EditResources {
     private Reply change(AdminRequest request) throws RefusedException, StoreException, RequestRefusedException {
         Request body = request.exactJson(Request.class);
         ObjectNode settings = body.settings().orElseGet(Json::object);
+        // Whoever adds an application has not seen the protection that its name may still have.
+        boolean isNew = body.revision().equals(Optional.of(Edit.NO_DOCUMENT));
         var wanted = new Places.Wanted(
                 ApplicationFlag.parseChange(
                         request.variable("name") + "=" + body.target().orElse("")),
@@ -213,7 +216,9 @@ public final class EditResources {
                 body.text(),
                 body.restore(),
                 body.otherMachine() ? Places.Home.OTHER_MACHINE : Places.Home.ANY,
-                Consent.of(request.parameter(Consent.PARAMETER), settings),
+                Consent.of(
+                        request.parameter(Consent.PARAMETER),
+                        isNew ? settings.deepCopy().retain(SettingsSchema.PUBLIC.name()) : settings),
                 body.verify() ? Scrutiny.SERVED : body.takeOver() ? Scrutiny.SERVABLE : Scrutiny.FREE);
         return save(request, wanted, body.revision(), body.acmeEmail());
     }

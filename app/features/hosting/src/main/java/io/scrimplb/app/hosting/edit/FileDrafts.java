@@ -13,6 +13,7 @@ import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.application.LocalTargetSchema;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import java.io.IOException;
@@ -113,7 +114,7 @@ public final class FileDrafts {
     public FileEdit plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
         String name = ApplicationVersion.nameIn(flag.name());
         Optional<ApplicationFile> present = file(name);
-        boolean setsTarget = !flag.target().isEmpty();
+        boolean setsTarget = !flag.target().isEmpty() || settings.hasNonNull(LocalTargetSchema.ADDRESS.name());
         try {
             if (present.isEmpty()) {
                 ApplicationFile created =

@@ -145,6 +145,10 @@ public final class Places {
             return planText(saved, wanted.text().get(), wanted, caller);
         }
         ObjectNode own = wanted.settings().deepCopy();
+        if (isNew && !editsDefinition && EverydayAccess.hasKey(own)) {
+            // The paths that are left from an earlier application of this name must not limit the new protection.
+            own.putIfAbsent(ProtectedPaths.NAME, NullNode.getInstance());
+        }
         List<DocumentEdit> documents = new ArrayList<>();
         if (balancer.isPresent() && (!editsDefinition || (!isNew && wanted.home() == Home.ANY))) {
             List<String> shared = own.propertyStream()
@@ -216,7 +220,12 @@ public final class Places {
         if (changes.path(PUBLIC).isNull() && saved.definitionSaysPublic()) {
             override.put(PUBLIC, false);
         }
-        if (!saved.isEditable() || AccessOverride.KEYS.stream().anyMatch(changes::has)) {
+        // Saving without a change still corrects an override that is at odds with the definition.
+        if (!saved.isEditable()
+                || (wanted.settings().isEmpty()
+                        && wanted.flag().target().isEmpty()
+                        && saved.access().orElseThrow().isOverridden())
+                || AccessOverride.KEYS.stream().anyMatch(changes::has)) {
             new AccessOverride(saved.access().orElseThrow(), changes).applyTo(override, wanted.restored());
         }
         // Naming the key public ends lost protection even if the override has had it all along.
@@ -260,7 +269,7 @@ public final class Places {
         if (!caller.ownsProcess()) {
             throw new RefusedException(
                     "the target is a different server on each machine, and only an administrator of a"
-                            + " machine can publish its ports and containers; run 'scrimp add' on the machine of the target");
+                            + " machine can publish its ports and containers; run 'scrimp add NAME=PORT,DOMAIN' on the machine of the target");
         }
     }
 

@@ -27,8 +27,9 @@ record UndoRecord(String id, String application, boolean removed, List<Place> pl
     record Place(String name, Optional<String> before, String after) {
 
         static Place of(PlaceEdit edit) {
-            Optional<String> saved =
-                    edit instanceof DocumentEdit ? edit.textAfter().map(DocumentContent::compact) : edit.textAfter();
+            Optional<String> saved = edit instanceof DocumentEdit
+                    ? edit.textAfter().map(text -> DocumentContent.read(text).toString())
+                    : edit.textAfter();
             return new Place(edit.place(), edit.textBefore(), hash(saved));
         }
 

@@ -1,5 +1,5 @@
 // The dialogs in which an operator changes one thing.
-import { applicationPath, filePath, read, readDocument, readFile, readPlaces, send } from './api.js';
+import { applicationPath, read, readDocument, readPlaces, send, settingsPath } from './api.js';
 import { ask, change } from './changes.js';
 import { instanceName, isHttp } from './facts.js';
 import { list, plural } from './format.js';
@@ -272,8 +272,7 @@ async function presentPlaces({ name, endpoints }) {
 export const remove = reading(
   async (/** @type {Api.Application} */ application, /** @type {Api.Session} */ { owner }) => {
     const { name } = application;
-    const document = `static-backends/${name}`;
-    const isOurs = (await readDocument(document)).content || (owner && (await readFile(name)));
+    const isOurs = (await read(settingsPath(name))).editable;
     const places = await presentPlaces(application);
     if (!isOurs && (places.length || !owner))
       return takeOffline(application, {
@@ -292,7 +291,7 @@ export const remove = reading(
       step: () => ({
         method: 'DELETE',
         done: `${isShared ? 'One entry of ' : ''}${titleOf(application)} was removed`,
-        ...(owner ? { path: filePath(name) } : { document }),
+        path: settingsPath(name),
       }),
       onDone: () => {
         if (currentRoute().parts.length) location.hash = '#/';

@@ -169,8 +169,8 @@ export const find = path => read(path).catch(ifStatus(404, null));
 /** @type {(name: string) => `applications/${string}`} */
 export const applicationPath = name => `applications/${encodeURIComponent(name)}`;
 
-/** @type {(name: string) => `local-applications/${string}`} */
-export const filePath = name => `local-applications/${encodeURIComponent(name)}`;
+/** @type {(name: string) => `application-settings/${string}`} */
+export const settingsPath = name => `application-settings/${encodeURIComponent(name)}`;
 
 /** @param {string} name */
 export const readAccess = name => read(`effective-config/${encodeURIComponent(name)}/access`);
@@ -187,13 +187,6 @@ export async function readPlaces(name) {
 
 /** @param {string} name */
 export const readDefinition = name => read(`effective-config/${encodeURIComponent(name)}/definition`);
-
-/**
- * The file of an application of this machine; null if it is defined in another way.
- *
- * @param {string} name
- */
-export const readFile = name => find(filePath(name)).catch(ifStatus(409, null));
 
 /** @param {string} name */
 export const documentPath = name => `config/${name.split('/').map(encodeURIComponent).join('/')}`;

@@ -310,7 +310,7 @@ function HandshakeAdvice({ problem }) {
   useEffect(() => {
     if (session.role !== 'operator') return;
     loadForm(problem.subject.name, session).then(
-      ({ values }) => setCanTick(values.place !== 'elsewhere' && !values.selfSigned),
+      ({ place, values }) => setCanTick(place !== 'elsewhere' && !values.selfSigned),
       () => setCanTick(false),
     );
   }, []);

@@ -1,4 +1,4 @@
-// Dialogs that make a change, which is a list of steps. It can be undone afterwards.
+// Dialogs that make a change, which is one request. It can be undone afterwards.
 import { ApiError, documentPath, readDocument, refresh, relativePath, request, withQuery } from './api.js';
 import { PROTECTION } from './facts.js';
 import { list, sentence } from './format.js';
@@ -9,7 +9,7 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
 /** @import { Bind } from './ui.js' */
 
 /**
- * One request of a change.
+ * The request of a change.
  *
  * @typedef {object} Step
  * @property {string} [method] PATCH by default
@@ -49,14 +49,6 @@ import { html, notify, notifyFailure, openDialog, Refusal, useFields, useState }
  * @property {() => void} [onDone] is called after the change
  */
 
-/**
- * Lets a step end the protection that it removes. The load balancer would otherwise take that for an omission, and
- * close the routes. Not for a step that removes or moves an application.
- *
- * @type {(step: Step) => Step}
- */
-export const deliberate = step => ({ ...step, query: { ...step.query, unprotect: true } });
-
 /** @type {(step: Step, more: Query) => ReturnType<typeof request>} */
 const perform = ({ method = 'PATCH', document = '', path = documentPath(document), body, query, revision }, more) =>
   request(method, withQuery(path, { ...query, ...more }), body, revision);
@@ -73,19 +65,6 @@ export const validate = async step => (await perform(step, { 'dry-run': true }))
 const removesProtection = ({ protection }) => protection.length > 0;
 
 /**
- * Validates the steps, so that a mistake does not leave a change half done. A step that removes protection moves to the
- * end, so that it does not expose what the other steps are about to replace.
- *
- * @param {Step[]} steps
- */
-async function inSafeOrder(steps) {
-  /** @type {Step[]} */
-  const exposing = [];
-  for (const step of steps) if ((await validate(step))['lost-protection']?.some(removesProtection)) exposing.push(step);
-  return [...steps.filter(step => !exposing.includes(step)), ...exposing];
-}
-
-/**
  * What an answer adds to the fact that the change was made.
  *
  * @param {Api.Change} answer
@@ -97,35 +76,30 @@ export function remarksOf({ notes, missing, message }) {
 }
 
 /**
- * Makes a change.
+ * Makes a change without telling the user.
  *
- * @param {Step[]} steps
- * @returns {Promise<{ remarks: string[], undoSteps: Step[] }>} there are no steps unless all of it can be undone
+ * @param {Step} step
  */
-export async function write(steps) {
-  /** @type {Step[]} */
-  const undoSteps = [];
-  /** @type {string[]} */
-  const remarks = [];
-  for (const step of steps.length > 1 ? await inSafeOrder(steps) : steps) {
-    const { content, revision, undoPath } = await perform(step, { comment: step.comment });
-    const path = undoPath ? relativePath(undoPath) : step.document && `${documentPath(step.document)}/revert`;
-    if (path) undoSteps.unshift({ method: 'POST', path, revision });
-    remarks.push(...remarksOf(content));
-  }
-  return { remarks: [...new Set(remarks)], undoSteps: undoSteps.length === steps.length ? undoSteps : [] };
-}
+export const write = step => perform(step, { comment: step.comment });
 
 /**
  * Makes a change, and tells the user.
  *
- * @param {Step[]} steps
+ * @param {Step} step
  * @param {string} done the sentence that says what has happened
  */
-export async function save(steps, done) {
-  const { remarks, undoSteps } = await write(steps).finally(refresh);
-  notify([done, ...remarks].map(sentence).join(' '), undoSteps.length ? () => undo(undoSteps, done) : null);
+export async function save(step, done) {
+  const { content, undoPath } = await write(step).finally(refresh);
+  notify([done, ...remarksOf(content)].map(sentence).join(' '), undoPath ? () => undo(undoPath, done) : null);
 }
+
+/**
+ * Says which running applications would lose routes to a redirect.
+ *
+ * @param {Api.Change} preview
+ */
+export const takeoversOf = ({ takeovers = [] }) =>
+  takeovers.map(text => `${text.split('. ')[0]}. Its visitors will be redirected.`);
 
 /** @param {Api.LostProtection[number]} loss */
 function describeLoss({ application, protection }) {
@@ -136,31 +110,33 @@ function describeLoss({ application, protection }) {
 }
 
 /**
- * Asks whether to take back a change, and warns if that removes protection. The load balancer refuses if the file or
- * document has been edited since.
+ * Asks whether to take back a change, and warns if that removes protection. The load balancer refuses if something has
+ * been edited since.
  *
- * @param {Step[]} steps
+ * @param {string} path of the call, as the API gives it
  * @param {string} what describes the change
  */
-export async function undo(steps, what) {
+export async function undo(path, what) {
+  const step = { method: 'POST', path: relativePath(path) };
   try {
-    const previews = await Promise.all(steps.map(deliberate).map(validate));
-    const losses = previews.flatMap(preview => preview['lost-protection'] ?? []);
+    const preview = await validate(step);
+    const losses = preview['lost-protection'] ?? [];
     const opens = losses.some(removesProtection);
+    const warnings = [
+      ...losses.map(describeLoss),
+      ...(opens ? ['Strangers may then get in.'] : []),
+      ...takeoversOf(preview),
+    ];
     ask({
       title: 'Undo this change?',
       text: sentence(what),
-      warning:
-        losses.length > 0 && [...losses.map(describeLoss), ...(opens ? ['Strangers may then get in.'] : [])].join(' '),
+      warning: warnings.join(' '),
       action: opens ? 'Undo and remove the protection' : 'Undo',
-      danger: losses.length > 0,
-      act: () => save(steps.map(deliberate), 'The change was undone'),
+      danger: warnings.length > 0,
+      act: () => save(step, 'The change was undone'),
     });
   } catch (error) {
-    const isOutdated = error instanceof ApiError && error.status === 412;
-    notify(
-      isOutdated ? 'This is no longer the last change, so it cannot be undone' : /** @type {Error} */ (error).message,
-    );
+    notify(sentence(/** @type {Error} */ (error).message));
   }
 }
 
@@ -182,7 +158,7 @@ export function change({ step, onDone, ...form }) {
       async act(values) {
         const wanted = { revision, ...step(values) };
         try {
-          await save([wanted], wanted.done);
+          await save(wanted, wanted.done);
         } catch (error) {
           if (!(error instanceof ApiError) || error.status !== 412) throw error;
           revision = await readRevision();

@@ -1,5 +1,5 @@
 // The last step for an application on another machine: the commands, and what has happened since.
-import { applicationPath, read } from './api.js';
+import { applicationPath, read, settingsPath } from './api.js';
 import { write } from './changes.js';
 import { quoted } from './format.js';
 import { Invitation, Joining, Progress } from './machines.js';
@@ -85,24 +85,23 @@ function Removal({ name, former: { kind, member, place }, machines }) {
 /**
  * Removes the old definition once the new one serves, unless it has been edited since the command was made from it.
  *
+ * @param {string} name
  * @param {OwnDefinition | undefined} own
  * @param {boolean} hasArrived
  */
-function useRemoval(own, hasArrived) {
+function useRemoval(name, own, hasArrived) {
   const [state, setState] = useState(/** @type {{ isDone?: boolean, error?: Error }} */ ({}));
-  const present = useResource(own && !state.isDone ? own.path : null, 2000).data;
-  /** @param {unknown} content */
-  const differs = content => JSON.stringify(content) !== own?.content;
-  /** @param {string} path */
-  async function remove(path) {
-    if (differs(await read(path))) return;
-    await write([{ method: 'DELETE', path, comment: 'only the old entry, after the move to another machine' }]);
+  const path = settingsPath(name);
+  const present = useResource(own && !state.isDone ? path : null, 2000).data;
+  async function remove() {
+    if ((await read(path)).text !== own?.text) return;
+    await write({ method: 'DELETE', path, comment: 'only the old entry, after the move to another machine' });
     setState({ isDone: true });
   }
   useEffect(() => {
-    if (own && hasArrived && !state.isDone) remove(own.path).catch(error => setState({ error }));
+    if (own && hasArrived && !state.isDone) remove().catch(error => setState({ error }));
   }, [hasArrived]);
-  return { ...state, isOutdated: !state.isDone && Boolean(present) && differs(present) };
+  return { ...state, isOutdated: !state.isDone && Boolean(present) && present?.text !== own?.text };
 }
 
 /** @param {{ name: string, machine?: Api.Machine, isPasted: boolean }} props */
@@ -129,7 +128,7 @@ export function Command({ wanted, machine: key, invitation, former, machines: be
   const [isConfirmed, setConfirmed] = useState(!former?.own?.hasTwin || !addArguments(wanted).includes('--settings'));
   const answers = arrived.some(one => one.state === 'fit');
   const hasArrived = answers && isConfirmed;
-  const removal = useRemoval(former?.own, hasArrived);
+  const removal = useRemoval(name, former?.own, hasArrived);
   const hasMoved = hasArrived && arrived.length === endpoints.length && (removal.isDone || !former?.own);
   const problems = application
     ? (application.problems ?? [])

@@ -1,20 +1,13 @@
-// Reads what the editor begins with, and turns its fields into the steps that save them.
-import { applicationPath, filePath, find, read, readDocument, readFile, send } from './api.js';
-import { deliberate } from './changes.js';
+// Reads what the editor begins with, and turns its fields into the one request that saves them. The load balancer
+// chooses where each setting is saved.
+import { applicationPath, find, read, send, settingsPath } from './api.js';
 import { list, words } from './format.js';
 import {
   ABSENT_MACHINE,
-  accessOverride,
-  acmeStep,
   BLANK,
-  documentFields,
-  fileFields,
-  flagOf,
-  isDocument,
-  isFile,
   isRemote,
   machineKey,
-  publicOverride,
+  routeFields,
   routeOf,
   settingFields,
   settingsOf,
@@ -22,9 +15,8 @@ import {
   takesWholePort,
 } from './settings.js';
 
-/** @import { SharedDocument } from './api.js' */
 /** @import { Step } from './changes.js' */
-/** @import { HashOf, Values } from './settings.js' */
+/** @import { HashOf, Place, Values } from './settings.js' */
 
 /**
  * What the form begins with. A new application has only the machines and the values.
@@ -33,11 +25,10 @@ import {
  * @property {Api.Machine[]} machines
  * @property {Values} values
  * @property {string[]} [takenNames] the names that a new application should not get
- * @property {Api.Application} [application]
- * @property {SharedDocument} [document] the document that holds its settings, or would hold them
- * @property {Api.LocalFile | null} [file] its file on this machine
- * @property {boolean} [inFile] whether its settings go to the file, and not to the document
- * @property {Api.Access | null} [access]
+ * @property {Api.Settings} [saved]
+ * @property {Place} [place] the kind of its target, even if a redirect answers in place of that
+ * @property {Api.Application | null} [application]
+ * @property {Api.Access | null} [access] if a change in the form replaces what its definition sets
  * @property {Api.Access['inherited']} [inherited] the filters that it has from other applications
  * @property {Api.Definition | null} [definition] the definition that is in force
  */
@@ -65,50 +56,42 @@ export async function load(name, session) {
     const place = hasContainers ? 'container' : session.owner ? 'local' : 'address';
     return { machines, takenNames: await readTakenNames(), values: { ...BLANK, place } };
   }
-  const whole = await readDocument(`static-backends/${name}`);
-  const access = await find(`effective-config/${encodeURIComponent(name)}/access`);
-  const inherited = access?.inherited;
-  if (whole.content)
-    return { machines, document: whole, inherited, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, file, definition] = await Promise.all([
-    read(applicationPath(name)),
-    readDocument(`applications/${name}`),
-    session.owner ? readFile(name) : null,
+  const [saved, application, definition] = await Promise.all([
+    read(settingsPath(name)),
+    find(applicationPath(name)),
     find(`effective-config/${encodeURIComponent(name)}/definition`),
   ]);
   const host = machines.find(one => one.member && one.member === definition?.member);
   const machine = host ? machineKey(host) : ABSENT_MACHINE;
   /** @type {Partial<Values>} */
-  const route = file?.keys
-    ? fileFields(file.keys)
-    : { place: 'elsewhere', machine, protocol: application.protocol ?? 'http' };
-  // Settings that the shared configuration already has for it are changed there.
-  const settingKeys = [...Object.keys(settingsOf(BLANK, {})), 'replace', 'redirect'];
-  const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
-  const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
-  const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
-  const inForce = access && { ...access['in-force'], public: access.public };
-  const keys = inFile ? file?.keys : { ...document.content, ...inForce };
-  const location = document.content?.redirect ?? route.location ?? '';
+  const route = saved.editable
+    ? routeFields(saved.settings)
+    : { place: 'elsewhere', machine, protocol: application?.protocol ?? 'http' };
+  // The form also shows users that an entry of filters lists.
+  const hasUserFilter = saved.access.defined.password && !saved.settings.password;
+  const settings = { ...(hasUserFilter && saved.access['in-force']), ...saved.settings };
+  const location = settings.redirect ?? '';
+  const values = { ...BLANK, name, ...settingFields(settings), ...route, location };
   return {
     machines,
+    saved: { ...saved, settings },
+    place: values.place,
     application,
-    document,
-    file,
-    inFile,
-    access: inFile ? null : access,
-    inherited,
+    access: saved['has-shared-access'] || hasUserFilter ? saved.access : null,
+    inherited: saved.inherited,
     definition,
-    values: { ...BLANK, name, ...settingFields(keys), ...route, location },
+    values: { ...values, place: location ? 'redirect' : values.place },
   };
 }
 
 /**
- * An existing application without a target answers by itself, for example with a redirect.
+ * An existing application without a target answers by itself, for example with a fixed response.
  *
+ * @param {Values} values
  * @param {Start} start
  */
-export const needsTarget = start => !start.document || Boolean(start.values.target);
+export const needsTarget = (values, start) =>
+  Boolean(start.values.target) || !start.saved || values.place !== start.values.place;
 
 /**
  * As with labels, a container must not get the requests for all unknown hosts by accident.
@@ -117,7 +100,7 @@ export const needsTarget = start => !start.document || Boolean(start.values.targ
  * @param {Start} start
  */
 export const needsDomain = (values, start) =>
-  !start.document && values.place === 'container' && !takesWholePort(values) && !values.path && !values.listenPort;
+  !start.saved && values.place === 'container' && !takesWholePort(values) && !values.path && !values.listenPort;
 
 /**
  * What is still missing, in words; nothing if the form is complete.
@@ -136,9 +119,9 @@ export function missing(values, start, wantsHttps) {
       ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' &&
         !values.target.trim() &&
-        (needsTarget(start) || values.machine !== start.values.machine) &&
+        (needsTarget(values, start) || values.machine !== start.values.machine) &&
         (values.place === 'address' ? 'its address' : 'its port'),
-    takesWholePort(values) && start.values.place !== 'elsewhere' && !values.listenPort && 'the public port',
+    takesWholePort(values) && start.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
     speaksHttp(values) &&
       values.login === 'password' &&
@@ -148,84 +131,6 @@ export function missing(values, start, wantsHttps) {
     speaksHttp(values) && values.headers.some(row => row.name && !row.value) && 'the value of the header',
   ].filter(Boolean);
   return needs.length ? `Fill in ${list(needs)}.` : null;
-}
-
-/**
- * The step that writes the file of an application of this machine. It names only the keys that have changed, so the
- * others keep their form.
- *
- * @param {Values} values
- * @param {Start} start
- * @param {HashOf} hashOf
- */
-function fileStep(values, start, hashOf) {
-  /** @param {object} body */
-  const step = body => ({ method: 'POST', path: 'local-applications', body });
-  if (!start.file)
-    return step({
-      // The flag would split a path at a comma.
-      application: flagOf({ ...values, path: '' }),
-      settings: {
-        paths: routeOf(values).paths,
-        container: routeOf(values).container,
-        'backend-tls': routeOf(values)['backend-tls'],
-        ...settingsOf(values, {}, hashOf),
-      },
-    });
-  /** @type {(fields: Values) => Record<string, unknown>} */
-  const keysOf = fields => {
-    const { container, redirect, domains, paths, protocol, 'listen-port': port, 'backend-tls': tls } = routeOf(fields);
-    return {
-      container,
-      redirect,
-      domains,
-      paths,
-      protocol,
-      'listen-port': port,
-      'backend-tls': tls,
-      ...(start.inFile && settingsOf(fields, start.file?.keys ?? {}, hashOf)),
-    };
-  };
-  const before = keysOf(start.values);
-  const target = values.target === start.values.target ? '' : values.target.trim();
-  const changed = Object.entries(keysOf(values)).filter(
-    ([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]),
-  );
-  // The flag has room for only one address.
-  const isList = /:\d+[\s,]/.test(target);
-  if (isList) changed.push(['port', null], ['address', words(target)]);
-  return (
-    (target || changed.length > 0) &&
-    step({
-      application: `${values.name}=${isList ? '' : target}`,
-      settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])),
-      revision: start.file.revision,
-    })
-  );
-}
-
-/**
- * The step that saves a new address as an application of this machine, if it would mean another server elsewhere.
- *
- * @param {Values} values
- * @param {Start} start
- * @param {Api.Keys} keys the whole application
- * @returns {Promise<Step | null>}
- */
-async function localAddressStep({ name, place, target }, start, keys) {
-  if (place !== 'address' || target === start.values.target) return null;
-  const query = new URLSearchParams(words(target).map(address => ['address', address]));
-  if (!(await read(`address-scope?${query}`)).local) return null;
-  if (!(await read('session')).owner) {
-    if (start.machines.filter(machine => machine.role !== 'backend').length < 2) return null;
-    throw new Error(
-      `${target} is a different server on each load balancer. Run 'scrimp add NAME=PORT,DOMAIN' on its machine.`,
-    );
-  }
-  const revision = start.document?.revision?.replaceAll('"', '');
-  return start.document
-    ? { method: 'PUT', path: filePath(name), body: { text: JSON.stringify(keys), revision } }
-    : { method: 'POST', path: 'local-applications', body: { application: name, settings: keys } };
 }
 
 /**
@@ -244,45 +149,59 @@ export async function hashPasswords({ login, users }, hashes) {
 }
 
 /**
- * The steps that save the form. Protection comes first, so that the application is never public without it.
+ * The keys that the fields describe, apart from the target. A redirect leaves an existing application's target as it
+ * is, so that it can be turned back.
+ *
+ * @param {Values} fields
+ * @param {Start} start
+ * @param {HashOf} hashOf
+ * @returns {Record<string, unknown>}
+ */
+function keysOf(fields, start, hashOf) {
+  const { target, container, protocol } = start.values;
+  const keepsTarget = fields.place === 'redirect' && start.place;
+  const served = keepsTarget ? { ...fields, place: keepsTarget, target, container, protocol } : fields;
+  const { port, files, address, ...route } = isRemote(fields) ? {} : routeOf(served);
+  const redirect = fields.place === 'redirect' ? fields.location.trim() : undefined;
+  return { ...route, redirect, ...settingsOf(served, start.saved?.settings ?? {}, hashOf) };
+}
+
+/**
+ * The request that saves the form, or null if nothing has changed. It names only the keys that have changed, so the
+ * others keep their form.
  *
  * @param {Values} values
  * @param {Start} start
  * @param {boolean} wantsHttps
  * @param {Map<string, string>} hashes
- * @returns {Promise<Step[]>}
+ * @returns {Promise<Step | null>}
  */
 export async function plan(values, start, wantsHttps, hashes) {
-  const { name } = values;
-  const kind = isDocument(values) ? 'static-backends' : 'applications';
-  if (!start.document && (await find(applicationPath(name))))
-    throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
   await hashPasswords(values, hashes);
-  const { content: before = {}, revision } = start.document ?? (await readDocument(`${kind}/${name}`));
   /** @type {HashOf} */
   const hashOf = password => hashes.get(password);
-  const inFile = isFile(values) && (start.inFile ?? true);
-  const settings = settingsOf(values, { ...before, ...start.access?.['in-force'] }, hashOf);
-  const body = {
-    ...before,
-    ...(start.document?.content?.redirect && { redirect: values.location.trim() || undefined }),
-    ...(isDocument(values) && routeOf(values)),
-    ...settings,
-    ...(start.access && accessOverride(settings, before, start.access)),
-    ...(start.access && { public: publicOverride(values.public, before, start.access) }),
+  const { saved } = start;
+  const before = saved ? keysOf(start.values, start, hashOf) : {};
+  const after = keysOf(values, start, hashOf);
+  const changed = Object.keys({ ...before, ...after })
+    .filter(key => JSON.stringify(after[key]) !== JSON.stringify(before[key]))
+    .map(key => [key, after[key] ?? null]);
+  const hasTarget = !isRemote(values) && values.place !== 'redirect' && values.place !== 'elsewhere';
+  const isNewTarget = hasTarget && (values.target !== start.values.target || values.place !== start.place);
+  const isAddress = values.place === 'address';
+  if (isNewTarget && isAddress) changed.push(['port', null], ['files', null], ['address', words(values.target)]);
+  const target = isNewTarget && !isAddress ? values.target.trim() : undefined;
+  if (saved && !saved['has-shared-access'] && !target && !changed.length) return null;
+  return {
+    path: settingsPath(values.name),
+    // The form of a new application has not shown the protection that its name may still have.
+    query: { unprotect: Boolean(saved) },
+    body: {
+      target,
+      settings: Object.fromEntries(changed),
+      revision: saved?.revision ?? 'none',
+      'other-machine': !saved && isRemote(values),
+      'acme-email': wantsHttps ? values.email : undefined,
+    },
   };
-  const local = !isRemote(values) && (await localAddressStep(values, start, body));
-  const https = wantsHttps && acmeStep(values.email);
-  const documentStep = !inFile &&
-    JSON.stringify(body) !== JSON.stringify(before) && {
-      document: `${kind}/${name}`,
-      method: 'PUT',
-      body,
-      query: { strict: true },
-      revision,
-    };
-  /** @type {Maybe<Step>[]} */
-  const steps = local ? [https, local] : [documentStep, https, isFile(values) && fileStep(values, start, hashOf)];
-  // The form of a new application has not shown the protection that its name may still have.
-  return steps.filter(Boolean).map(step => (start.document ? deliberate(step) : step));
 }

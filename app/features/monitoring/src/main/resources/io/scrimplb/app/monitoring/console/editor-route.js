@@ -59,12 +59,12 @@ function OtherPlaces() {
  * @param {SharedState} shared
  * @returns {[key: string, text: string][]}
  */
-export function machineOptions({ machines, values, document }, shared) {
+export function machineOptions({ machines, values, saved }, shared) {
   const others = machines.filter(machine => !machine.self && machine.state !== 'away');
   /** @type {Maybe<[key: string, text: string]>[]} */
   const options = [
     values.machine === ABSENT_MACHINE && [ABSENT_MACHINE, 'Where it is now'],
-    (shared.session.owner || !document || values.machine === THIS_MACHINE) && [THIS_MACHINE, 'This machine'],
+    (shared.session.owner || !saved || values.machine === THIS_MACHINE) && [THIS_MACHINE, 'This machine'],
     ...others.map(({ name }) => /** @type {[string, string]} */ ([name, name])),
     !whyNoInvitation(shared) && [NEW_MACHINE, 'A new machine…'],
   ];
@@ -77,10 +77,10 @@ function MachinePicker({ values, field, set, start }) {
   const options = machineOptions(start, shared);
   /** @param {string} machine */
   function choose(machine) {
-    if (start.document && machine === start.values.machine) return set(beforeMove(values, start));
+    if (start.saved && machine === start.values.machine) return set(beforeMove(values, start));
     const isOffered = shared.session.owner || machine !== THIS_MACHINE;
     const place = !isOffered ? 'address' : values.place === 'elsewhere' ? 'local' : values.place;
-    return set({ machine, place, ...(start.document && { protocol: protocolOf(start.values) }) });
+    return set({ machine, place, ...(start.saved && { protocol: protocolOf(start.values) }) });
   }
   if (options.length < 2 || values.place === 'redirect') return null;
   return html`<${Select} label="Machine" options=${options} ...${field('machine')} onChange=${choose} />`;
@@ -89,30 +89,34 @@ function MachinePicker({ values, field, set, start }) {
 /** @param {SectionProps} props */
 function PlacePicker({ values, field, start }) {
   const hasMachine = useContext(Shared).session.owner || values.machine !== THIS_MACHINE;
+  const moves = isMove(values, start);
+  const isFixed = start.place === 'elsewhere' && !moves;
   /** @type {Maybe<[place: Place, text: string]>[]} */
   const places = [
-    hasMachine && ['container', 'Container'],
-    hasMachine && ['local', 'Port'],
-    ['address', 'Address'],
-    !start.document && ['redirect', 'Redirect'],
+    isFixed && ['elsewhere', 'The application'],
+    !isFixed && hasMachine && ['container', 'Container'],
+    !isFixed && (hasMachine || start.place === 'local') && ['local', 'Port'],
+    !isFixed && ['address', 'Address'],
+    !moves && speaksHttp(start.values) && ['redirect', 'Redirect'],
   ];
-  return html`<${Switch} ...${field('place')} options=${places.filter(Boolean)} />`;
+  const options = places.filter(Boolean);
+  return options.length > 1 && html`<${Switch} ...${field('place')} options=${options} />`;
 }
 
 /**
- * Asks for the machine, and for the kind of target if the application is new there.
+ * Asks for the machine and the kind of target.
  *
- * @param {SectionProps} props
+ * @param {SectionProps & { isMovable?: boolean }} props
  */
-function Whereabouts(props) {
-  const { values, start } = props;
+function Whereabouts({ isMovable = true, ...props }) {
+  const { start } = props;
   const { owner } = useContext(Shared).session;
   return html`
     <div class="row whereabouts">
-      <${MachinePicker} ...${props} />
-      ${(!start.document || isMove(values, start)) && html`<${PlacePicker} ...${props} />`}
+      ${isMovable && html`<${MachinePicker} ...${props} />`}
+      <${PlacePicker} ...${props} />
     </div>
-    ${!start.document && !owner && html`<${OtherPlaces} />`}`;
+    ${!start.saved && !owner && html`<${OtherPlaces} />`}`;
 }
 
 /** @param {SectionProps} props */
@@ -154,7 +158,8 @@ function Destination(props) {
   return html`
     <div class="row">
       ${isContainer && container}
-      <${Field} label=${label} placeholder=${placeholder} required=${needsTarget(start)} ...${field('target')} />
+      <${Field} label=${label} placeholder=${placeholder} required=${needsTarget(values, start)}
+        ...${field('target')} />
       <${Select} label="Target speaks" options=${Object.entries(PROTOCOLS)}
         disabled=${protocol !== values.protocol || isMove(values, start)}
         ...${{ ...field('protocol'), value: protocol }} />
@@ -162,7 +167,7 @@ function Destination(props) {
     ${isListed && html`<${Failure} error=${containers.error} />`}
     ${isListed && html`<${ContainerNote} name=${values.container} listing=${containers.data} />`}
     ${isRemote(values) && html`<${RemoteNote} ...${props} />`}
-    ${protocol === 'https' && start.values.place !== 'elsewhere' && html`<${SelfSigned} ...${props} />`}`;
+    ${protocol === 'https' && start.place !== 'elsewhere' && html`<${SelfSigned} ...${props} />`}`;
 }
 
 /** @param {SectionProps} props */
@@ -186,7 +191,7 @@ function certificateHint({ values, start }, { https, 'local-https': localHttps }
       : html`HTTPS: off until you run <code>scrimp certs ca</code>.`;
   }
   if (https === 'off') {
-    if (start.document) return 'HTTPS: off. Turn it on under Certificates.';
+    if (start.saved) return 'HTTPS: off. Turn it on under Certificates.';
     // For a public domain, the form has a section about HTTPS.
     return !domains.some(isPublic) && 'HTTPS: off. Enter a public domain to turn it on.';
   }
@@ -222,48 +227,38 @@ function useDnsWarning(domains) {
   return shown.length > 0 && `No DNS record for ${list(shown)} yet. Check the spelling.`;
 }
 
-/**
- * A redirect that answers in place of an application.
- *
- * @param {SectionProps} props
- */
-const ActiveRedirect = ({ field, start }) =>
-  start.values.location &&
-  html`
-    <${Field} label="Redirect to" ...${field('location')}
-      hint="All visitors are redirected. Empty this field to serve the application again." />`;
+/** @param {SectionProps} props */
+const Redirect = ({ field, start }) => html`
+  <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
+    hint="The redirect is permanent. It keeps the path and query, unless this address has a path.
+      ${start.saved && !start.values.location ? 'The application gets no requests until you switch back.' : ''}" />`;
 
 /** @param {SectionProps} props */
 export function RouteFields(props) {
   const { site } = useContext(Shared);
   const { values, field, start } = props;
-  const isNew = !start.document;
-  const redirect =
-    values.place === 'redirect' || (values.redirected && !start.values.target && !start.values.container);
+  const isNew = !start.saved;
   const matchesAll = values.name && !values.domains && !needsDomain(values, start);
   const dnsWarning = useDnsWarning(domainsOf(values));
   const hint = matchesAll ? 'Without a domain, it gets the requests for any domain.' : certificateHint(props, site);
   const domains = html`
     <${Field} label="Domains" placeholder="example.com, www.example.com" ...${field('domains')}
       hint=${dnsWarning ? html`<strong>${dnsWarning}</strong>` : hint} />`;
-  const location = html`
-    <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
-      hint="The redirect is permanent. It keeps the path and query, unless this address has a path." />`;
   return html`
     <div class="row">
       ${takesWholePort(values) ? html`<${PublicPort} ...${props} />` : domains}
       ${isNew && html`<${Field} label="Name" placeholder=${values.name || 'automatic'} ...${field('name')} />`}
     </div>
     <fieldset><legend>Leads to</legend>
-      ${(isNew || !redirect) && html`<${Whereabouts} ...${props} />`}
-      ${redirect ? location : html`<${ActiveRedirect} ...${props} /><${Destination} ...${props} />`}
+      <${Whereabouts} ...${props} />
+      <${values.place === 'redirect' ? Redirect : Destination} ...${props} />
     </fieldset>`;
 }
 
 /** @param {SectionProps} props */
 export function PathAndPort(props) {
   const { values, field, start } = props;
-  if (start.values.place === 'elsewhere' || takesWholePort(values)) return null;
+  if (start.place === 'elsewhere' || takesWholePort(values)) return null;
   const path = html`
     <${Field} label="Path" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`;
   return html`<div class="row">${speaksHttp(values) && path}<${PublicPort} ...${props} /></div>`;
@@ -290,7 +285,8 @@ export function FixedRoute({ application, ...props }) {
   const isMovable = hasChoice && !application.redirect && (application.machines ?? []).length < 2;
   const leadsTo = html`
     <fieldset><legend>Leads to</legend>
-      <${Whereabouts} ...${props} />
+      <${Whereabouts} ...${props} isMovable=${isMovable} />
+      ${props.values.place === 'redirect' && html`<${Redirect} ...${props} />`}
       ${isMove(props.values, props.start) && html`<${Destination} ...${props} /><${MovedKeys} ...${props} />`}
     </fieldset>`;
   return html`
@@ -300,8 +296,7 @@ export function FixedRoute({ application, ...props }) {
     <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings
       here apply on top of that definition.</p>
   </div>
-  <${ActiveRedirect} ...${props} />
-  ${isMovable && leadsTo}`;
+  ${(isMovable || speaksHttp(props.start.values)) && leadsTo}`;
 }
 
 /** @param {SectionProps} props */

@@ -82,9 +82,9 @@ function Login({ values, field }) {
  *
  * @param {Start} start
  */
-function otherProtection({ values, application, access, document, inherited = [] }) {
+function otherProtection({ values, application, access, inherited = [] }) {
   // A client has to be on both lists, and the form shows only one.
-  const hasTwoLists = document?.content?.allow && access?.defined.allow && !access.replaced.includes('allow');
+  const hasTwoLists = access?.overriding.allow && access?.defined.allow && !access.replaced.includes('allow');
   const own = [
     values.login === 'password' && 'password',
     values.login === 'service' && 'login',
@@ -285,7 +285,7 @@ export function Access(props) {
       hint=${values.protectedPaths && 'The login and networks above do not apply to other paths.'} />`;
   return html`
     <fieldset><legend>Protection</legend>
-      ${useContext(Shared).site.totals.applications > (start.document ? 1 : 0) && copy}
+      ${useContext(Shared).site.totals.applications > (start.saved ? 1 : 0) && copy}
       ${others.length > 0 && othersNote}
       ${defined.length > 0 && definedNote}
       <div class="row">

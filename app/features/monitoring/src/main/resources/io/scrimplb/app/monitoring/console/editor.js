@@ -1,6 +1,6 @@
 // The form that adds or changes an application, with the less common settings folded away.
 import { ApiError, send } from './api.js';
-import { ask, save } from './changes.js';
+import { ask, save, takeoversOf, validate } from './changes.js';
 import { Reopening } from './closed.js';
 import { Command } from './editor-command.js';
 import { beforeMove, existingApplication, isMove, prepareMove } from './editor-move.js';
@@ -13,8 +13,6 @@ import { useInvitationHost } from './machines.js';
 import {
   domainsOf,
   hasChecks,
-  isDocument,
-  isFile,
   isPublic,
   isRemote,
   NEW_MACHINE,
@@ -44,6 +42,7 @@ import {
 } from './ui.js';
 
 /** @import { Prepared } from './editor-command.js' */
+/** @import { Step } from './changes.js' */
 /** @import { Start } from './editor-plan.js' */
 /** @import { Values } from './settings.js' */
 /** @import { Bind, RouteProps, SharedState } from './ui.js' */
@@ -77,6 +76,18 @@ function confirmLossOfLogin({ name, login, protocol, allow }, act) {
 }
 
 /**
+ * Asks before a redirect takes the domain of a running application.
+ *
+ * @param {string[]} takeovers
+ * @param {() => Promise<void>} act saves the form
+ */
+const confirmTakeover = (takeovers, act) =>
+  ask({ title: 'Redirect a running site?', warning: takeovers.join(' '), action: 'Redirect it', danger: true, act });
+
+/** @type {(step: Step) => Step} */
+const takingOver = step => ({ ...step, body: { .../** @type {object} */ (step.body), 'take-over': true } });
+
+/**
  * Returns a map from the passwords of the form to their hashes, which is filled while the user types.
  *
  * @param {Values} values
@@ -97,18 +108,17 @@ function useHashes(values, onFailure) {
 
 /** @param {{ values: Values, start: Start, hashes: Map<string, string> }} props */
 function EquivalentYaml({ values, start, hashes }) {
-  const before = (start.inFile ? start.file?.keys : start.document?.content) ?? {};
+  const before = start.saved?.settings ?? {};
   const text = yaml({
     name: values.name || undefined,
-    ...(isDocument(values) && before),
+
     ...routeOf(values),
     ...settingsOf(values, before, password => hashes.get(password) ?? '…'),
   }).join('\n');
-  const purpose = isDocument(values)
-    ? 'It is saved in the configuration that all load balancers share.'
-    : isFile(values) && start.file
-      ? `Your changes go to the application file ${start.file['defined-in']}, which keeps its comments.`
-      : 'For an application file on its machine.';
+  const purpose =
+    start.saved?.kind === 'local-applications'
+      ? `It is defined in the application file ${start.saved.place}, which keeps its comments.`
+      : 'The fields of this form, as an application file has them.';
   return html`
     <fieldset><legend>Equivalent YAML</legend>
       <p class="dim">${purpose}</p>
@@ -160,8 +170,8 @@ function remoteKeys(values) {
 /** @param {{ start: Start, query: RouteProps['route']['query'], onPrepared: (application: Prepared) => void }} props */
 function Form({ start, query, onPrepared }) {
   const shared = useContext(Shared);
-  const { site, session } = shared;
-  const isNew = !start.document;
+  const { site } = shared;
+  const isNew = !start.saved;
   const [typed, field, set] = useFields(withProposedMove(start, query, shared));
   const values = { ...typed, name: typed.name || suggestedName(typed, start.takenNames) };
   const [failure, setFailure] = useState(/** @type {Error | null} */ (null));
@@ -186,20 +196,26 @@ function Form({ start, query, onPrepared }) {
   function submit(event) {
     event.preventDefault();
     if (!ready) return;
-    if (values.login !== 'none' && !speaksHttp(values)) confirmLossOfLogin(values, store);
+    if (values.login !== 'none' && !speaksHttp(values)) confirmLossOfLogin(values, () => store());
     else store();
   }
 
-  async function store() {
+  async function store(takesOver = false) {
     setBusy(true);
     try {
       checkTarget(values);
-      const steps = moves ? [] : await plan(values, start, wantsHttps, hashes);
+      const step = moves ? null : await plan(values, start, wantsHttps, hashes);
+      const takeovers = step && place === 'redirect' && !takesOver ? takeoversOf(await validate(takingOver(step))) : [];
+      if (takeovers.length) {
+        setBusy(false);
+        confirmTakeover(takeovers, () => store(true));
+        return;
+      }
       // An invitation that cannot be made should leave nothing behind.
       const invitation = invites ? await send('POST', 'invitations', { hosts }) : undefined;
-      if (steps.length)
-        await save(steps, isNew && !remote ? `${title} was added` : `The settings of ${title} were saved`);
-      const move = moves ? await prepareMove(values, start, hashes, session) : undefined;
+      const done = isNew && !remote ? `${title} was added` : `The settings of ${title} were saved`;
+      if (step) await save(takesOver ? takingOver(step) : step, done);
+      const move = moves ? await prepareMove(values, start, hashes) : undefined;
       const container = place === 'container' ? values.container.trim() : '';
       const wanted = { name, target: values.target.trim(), container, keys: move?.keys ?? remoteKeys(values) };
       if (remote || move) onPrepared({ wanted, machine, invitation, former: move?.former });
@@ -216,7 +232,7 @@ function Form({ start, query, onPrepared }) {
 
   const section = { values, field, set, start };
   const route =
-    start.values.place === 'elsewhere' && start.application
+    start.place === 'elsewhere' && start.application
       ? html`<${FixedRoute} application=${start.application} ...${section} />`
       : html`<${RouteFields} ...${section} />`;
   const saving = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';

@@ -1,5 +1,5 @@
 // What changed, as a story: an event and what follows from it are one line.
-import { relativePath, withQuery } from './api.js';
+import { withQuery } from './api.js';
 import { undo } from './changes.js';
 import { list, moment, readable } from './format.js';
 import { titleOf } from './titles.js';
@@ -165,10 +165,9 @@ function Lines({ lines, none }) {
       const { named, rest } = sentence(line);
       const text = named + rest;
       const mark = event.severity !== 'info' && html`<${Mark} state=${event.severity} />`;
-      const step = { method: 'POST', path: relativePath(event.undo ?? ''), revision: `"${event.revision}"` };
       const undoButton = html`
         <button type="button" class="link" aria-label="Undo: ${text}"
-          onClick=${() => undo([step], text)}>Undo…</button>`;
+          onClick=${() => undo(event.undo ?? '', text)}>Undo…</button>`;
       return html`
         <li key=${`${event.time} ${event.kind} ${event.object}`}>
           <time class="dim" datetime=${event.time}>${moment(event.time)}</time>

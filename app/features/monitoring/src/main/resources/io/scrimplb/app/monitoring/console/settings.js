@@ -28,7 +28,7 @@ export const BLANK = {
   selfSigned: false,
   backendTls: /** @type {Api.Keys['backend-tls']} */ ({}),
   location: '',
-  redirected: false, // whether its definition has a redirect
+
   container: '',
   login: /** @type {'none' | 'password' | 'service'} */ ('none'),
   users: /** @type {User[]} */ ([{ name: '', password: '' }]),
@@ -61,12 +61,6 @@ export const machineKey = ({ self, name }) => (self ? THIS_MACHINE : name);
 /** @param {Values} values */
 export const isRemote = ({ place, machine }) =>
   machine !== THIS_MACHINE && place !== 'redirect' && place !== 'elsewhere';
-
-/** @param {Values} values */
-export const isFile = values => !isRemote(values) && (values.place === 'local' || values.place === 'container');
-
-/** @param {Values} values */
-export const isDocument = values => !isRemote(values) && (values.place === 'address' || values.place === 'redirect');
 
 /** @param {Values} values */
 export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);
@@ -190,51 +184,25 @@ export function settingFields(keys = {}) {
   };
 }
 
-/** @param {Api.Keys} keys */
-function routeFields(keys) {
-  return {
-    domains: listOf(keys.domains ?? keys.domain).join(', '),
-    path: joined(listOf(keys.paths)),
-    protocol: keys.protocol ?? 'http',
-    listenPort: String(keys['listen-port'] ?? ''),
-    location: keys.redirect ?? '',
-    redirected: Boolean(keys.redirect),
-    selfSigned: String(keys['backend-tls']?.insecure) === 'true',
-    backendTls: keys['backend-tls'],
-  };
-}
-
 /**
- * The fields for a document in static-backends.
- *
- * @param {Api.Keys} content
- * @returns {Partial<Values>}
- */
-export function documentFields(content) {
-  const port = content.port ?? content['application-port'];
-  const addresses = content.address ?? (port ? `127.0.0.1:${port}` : undefined);
-  return {
-    ...settingFields(content),
-    ...routeFields(content),
-    place: content.redirect && !addresses ? 'redirect' : 'address',
-    target: listOf(addresses).join(', '),
-  };
-}
-
-/**
- * The fields for where an application in a file runs, and where clients reach it.
+ * The fields for where an application runs, and where clients reach it.
  *
  * @param {Api.Keys} keys
  * @returns {Partial<Values>}
  */
-export function fileFields(keys) {
+export function routeFields(keys) {
   const directory = typeof keys.files === 'string' ? keys.files : keys.files?.dir;
-  const target = String(keys.port ?? keys['application-port'] ?? directory ?? listOf(keys.address).join(', '));
+  const local = keys.port ?? keys['application-port'] ?? directory;
   return {
-    ...routeFields(keys),
-    place: keys.container ? 'container' : 'local',
+    place: keys.container ? 'container' : local ? 'local' : 'address',
     container: keys.container ?? '',
-    target,
+    target: String(local ?? listOf(keys.address).join(', ')),
+    domains: listOf(keys.domains ?? keys.domain).join(', '),
+    path: joined(listOf(keys.paths)),
+    protocol: keys.protocol ?? 'http',
+    listenPort: String(keys['listen-port'] ?? ''),
+    selfSigned: String(keys['backend-tls']?.insecure) === 'true',
+    backendTls: keys['backend-tls'],
   };
 }
 
@@ -302,7 +270,7 @@ function loginOf({ service, emails, groups }, before) {
  * The everyday settings and the health check that the fields describe.
  *
  * @param {Values} values
- * @param {Api.Keys} before the document so far
+ * @param {Api.Keys} before the settings so far
  * @param {HashOf} [hashOf] gives the hash of a password
  * @returns {Api.Keys}
  */
@@ -340,75 +308,6 @@ export const ACCESS_KEYS = /** @type {const} */ (['password', 'login', 'allow'])
  */
 export const protectedPathsOf = keys => listOf(keys['protected-paths'] ?? '/');
 
-/** @type {(outer: Api.Keys, inner: Api.Keys) => boolean} */
-const coversPaths = (outer, inner) =>
-  protectedPathsOf(inner).every(path => protectedPathsOf(outer).some(prefix => isBelow(path, prefix)));
-
-/** @type {(first: Api.Keys, second: Api.Keys) => boolean} */
-const haveSamePaths = (first, second) => coversPaths(first, second) && coversPaths(second, first);
-
-/**
- * The access keys for the document applications/NAME. A changed key replaces that of the application's definition.
- * The document's paths apply only to its own keys, so it takes over those of the definition to protect further paths.
- *
- * @param {Api.Keys} wanted the settings that the fields describe
- * @param {Api.Keys} before the document so far
- * @param {Api.Access} access the keys as defined, and as in force
- */
-export function accessOverride(wanted, before, access) {
-  const { defined, 'in-force': inForce } = access;
-  /** @type {(key: keyof Api.Keys, keys: Api.Keys) => boolean} */
-  const isSame = (key, keys) =>
-    JSON.stringify(wanted[key]) === JSON.stringify(settingsOf({ ...BLANK, ...settingFields(keys) }, keys)[key]);
-  const showsDefinition = haveSamePaths(defined, inForce);
-  const keepsPaths = haveSamePaths(wanted, defined);
-  const addsPaths = showsDefinition && !keepsPaths && coversPaths(wanted, defined);
-  const replaced = new Set(access.replaced);
-  // A changed list starts from the values in force, so the record of what it has copied is made anew.
-  const hashes = before['replaced-hashes'] && { ...before['replaced-hashes'] };
-  /** @type {Record<string, unknown>} */
-  const keys = {};
-  for (const key of ACCESS_KEYS) {
-    const hasTwoLists = key === 'password' && before.password && defined.password && !replaced.has(key);
-    const returnsToDefinedPaths = keepsPaths && !showsDefinition && replaced.has(key);
-    const needsUpdate = (hasTwoLists && showsDefinition) || (addsPaths && !before[key]) || returnsToDefinedPaths;
-    if (isSame(key, inForce) && !needsUpdate) {
-      keys[key] = before[key];
-    } else if (isSame(key, defined) && keepsPaths) {
-      keys[key] = undefined;
-      replaced.delete(key);
-    } else {
-      keys[key] = wanted[key];
-      if (defined[key] && showsDefinition) replaced.add(key);
-      if (hashes?.[key]) hashes[key] = 'renew';
-    }
-  }
-  const hasOwnKey = ACCESS_KEYS.some(key => keys[key]);
-  if (!hasOwnKey && wanted['protected-paths'] && !keepsPaths)
-    throw new Error(
-      'This protection is set in labels, a file or filters, and can be limited to fewer paths only there. ' +
-        'Add public: true there too, or the other paths answer 503.',
-    );
-  return {
-    ...keys,
-    'protected-paths': hasOwnKey ? wanted['protected-paths'] : undefined,
-    replace: orNothing([...replaced]),
-    'replaced-hashes': hashes,
-  };
-}
-
-/**
- * The key public for the document applications/NAME. It is false only to overrule the application's definition.
- *
- * @param {boolean} wanted
- * @param {Api.Keys} before the document so far
- * @param {Api.Access} access
- */
-export function publicOverride(wanted, before, access) {
-  if (wanted === access.public) return before.public;
-  return before.public == null ? wanted : wanted || undefined;
-}
-
 /** @param {Values} values */
 function backendTlsOf(values) {
   const keys = { ...values.backendTls, insecure: values.selfSigned || undefined };
@@ -430,19 +329,18 @@ export function routeOf(values) {
     place === 'redirect' || !target
       ? {}
       : place === 'address'
-        ? { address: words(target), port: undefined, 'application-port': undefined }
+        ? { address: words(target) }
         : /^\d+$/.test(target)
           ? { port: Number(target) }
           : /^\.?\//.test(target)
             ? { files: target }
             : { address: target };
   return {
-    domain: undefined,
     domains: orNothing(domainsOf(values)),
     paths: orNothing(pathsOf(values)),
     container: (place === 'container' && values.container.trim()) || undefined,
     ...where,
-    redirect: ((place === 'redirect' || values.redirected) && values.location.trim()) || undefined,
+    redirect: (place === 'redirect' && values.location.trim()) || undefined,
     protocol: protocol === 'http' || place === 'redirect' ? undefined : protocol,
     'listen-port': listenPort ? Number(listenPort) : undefined,
     'backend-tls': backendTlsOf(values),

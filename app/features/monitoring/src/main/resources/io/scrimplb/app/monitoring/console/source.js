@@ -1,7 +1,7 @@
 // The page that edits an application as YAML. The load balancer checks the text while it is typed.
-import { applicationPath, filePath, read, readDocument, readFile } from './api.js';
-import { deliberate, save, validate } from './changes.js';
-import { sentence, yaml } from './format.js';
+import { read, settingsPath } from './api.js';
+import { save, validate } from './changes.js';
+import { sentence } from './format.js';
 import { titleOf } from './titles.js';
 import {
   applicationLink,
@@ -10,9 +10,7 @@ import {
   notifyFailure,
   Page,
   Pending,
-  Shared,
   useCanChange,
-  useContext,
   useEffect,
   useEvent,
   useRef,
@@ -21,7 +19,6 @@ import {
 } from './ui.js';
 import { useUnsavedInput } from './unsaved.js';
 
-/** @import { SharedDocument } from './api.js' */
 /** @import { Step } from './changes.js' */
 /** @import { RouteProps } from './ui.js' */
 
@@ -64,51 +61,20 @@ const examplesFor = kind => [
 ];
 
 /**
- * @param {string} document its name
- * @param {SharedDocument} current
- * @param {string} lead
- * @returns {Source}
- */
-function documentSource(document, { content = {}, revision }, lead) {
-  const query = { format: 'yaml', strict: true };
-  return {
-    kind: document.split('/')[0],
-    lead,
-    text: yaml(content)
-      .map(line => `${line}\n`)
-      .join(''),
-    step: text => ({ document, method: 'PUT', body: text.trim() ? text : '{}', query, revision }),
-  };
-}
-
-/**
  * Reads the text to edit.
  *
  * @param {string} name
- * @param {Api.Session} session
  * @returns {Promise<Source>}
  */
-async function load(name, { owner }) {
-  const whole = await readDocument(`static-backends/${name}`);
-  if (whole.content)
-    return documentSource(
-      `static-backends/${name}`,
-      whole,
-      'Changes go to the shared configuration, which keeps no comments.',
-    );
-  const file = owner && (await readFile(name));
-  if (file) {
-    /** @param {string} text */
-    const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
-    const lead = `Changes go to the application file ${file['defined-in']}.`;
-    return { kind: 'local-applications', text: file.text, lead, step };
-  }
-  const [settings] = await Promise.all([readDocument(`applications/${name}`), read(applicationPath(name))]);
-  return documentSource(
-    `applications/${name}`,
-    settings,
-    'Its domain and port are defined elsewhere. These settings apply on top of that definition.',
-  );
+async function load(name) {
+  const path = settingsPath(name);
+  const { kind, place, text, revision } = await read(path);
+  const lead = {
+    'local-applications': `Changes go to the application file ${place}.`,
+    'static-backends': 'Changes go to the shared configuration, which keeps no comments.',
+    applications: 'Its domain and port are defined elsewhere. These settings apply on top of that definition.',
+  }[kind];
+  return { kind, lead, text, step: edited => ({ path, query: { unprotect: true }, body: { text: edited, revision } }) };
 }
 
 /**
@@ -203,7 +169,7 @@ function Editor({ name, source }) {
 
   useEffect(() => {
     let current = true;
-    validate(deliberate(source.step(settled)))
+    validate(source.step(settled))
       .then(() => [], errorsOf)
       .then(found => current && setChecked({ text: settled, errors: found }));
     return () => {
@@ -216,7 +182,7 @@ function Editor({ name, source }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await save([deliberate(source.step(text))], `The settings of ${titleOf(name)} were saved`);
+      await save(source.step(text), `The settings of ${titleOf(name)} were saved`);
       markSaved();
       location.hash = applicationLink(name);
     } catch (failure) {
@@ -276,12 +242,12 @@ function Editor({ name, source }) {
 /** @param {RouteProps} props */
 export function SourcePage({ route }) {
   const [, name] = route.parts;
-  const { session } = useContext(Shared);
+
   const canChange = useCanChange();
   const [{ source, error }, setLoaded] = useState(/** @type {{ source?: Source, error?: Error }} */ ({}));
   useEffect(() => {
     if (!canChange) return;
-    load(name, session).then(
+    load(name).then(
       loaded => setLoaded({ source: loaded }),
       failure => setLoaded({ error: failure }),
     );

@@ -93,7 +93,7 @@ function UploadForm({ isAutomatic, replaces, close }) {
     setBusy(true);
     try {
       const step = { method: 'POST', path: PATH, body: { ...values, replaces } };
-      await save([step], `The certificate of ${outcome.certificate.name} was uploaded`);
+      await save(step, `The certificate of ${outcome.certificate.name} was uploaded`);
       close();
     } catch (failure) {
       setVerdict({ ...verdict, error: /** @type {Error} */ (failure) });

@@ -1,6 +1,6 @@
 // Wildcard certificates and their DNS providers. The API takes a token, but never returns it.
 import { send } from './api.js';
-import { ask, change, save } from './changes.js';
+import { ask, change, save, validate, write } from './changes.js';
 import { acmeStep, Terms } from './settings.js';
 import { Card, Field, html, Select, Table, useCanChange, useResource } from './ui.js';
 
@@ -59,13 +59,13 @@ export function addWildcard(isHttpsOn, domain = '') {
         hint=${html`This turns on HTTPS for all applications. <${Terms} />`} />`
       }`,
     action: 'Get the certificate',
-    act(values) {
+    async act(values) {
       const name = values.domain.trim().replace(/^(\*?\.)?/, '*.');
       // The wildcard comes first, so that the names below it are never ordered one by one.
-      return save(
-        [accountStep(name, values), ...(isHttpsOn ? [] : [acmeStep(values.email)])],
-        `The wildcard ${name} was added`,
-      );
+      const https = acmeStep(values.email);
+      if (!isHttpsOn) await validate(https);
+      await save(accountStep(name, values), `The wildcard ${name} was added`);
+      if (!isHttpsOn) await write(https);
     },
   });
 }
@@ -89,7 +89,7 @@ function replaceToken({ name, provider }) {
     fields: accountFields,
     action: 'Save token',
     async act(values) {
-      await save([accountStep(name, values)], `The token of ${name} was replaced`);
+      await save(accountStep(name, values), `The token of ${name} was replaced`);
       // This retries a failed order. It is refused if the certificate is new, which is no error here.
       return send('POST', `certificates/${encodeURIComponent(name)}/renew`).then(
         ({ message }) => message,

@@ -435,16 +435,6 @@ components:
                     origin: {type: string}
   schemas:
     RevisionId: {type: string}
-    LostProtection:
-      type: array
-      description: With dry-run, the applications that would lose protection for some or all of their requests
-      items:
-        type: object
-        required: [application, protection, widened]
-        properties:
-          application: {type: string}
-          protection: {type: array, items: {type: string, enum: [password, login, client-certificate, allow, deny, refusal]}}
-          widened: {type: boolean, description: "Whether protection that remains would admit another user, password, group or network"}
     Changes:
       type: array
       items:

@@ -158,3 +158,14 @@ components:
               shared: {type: boolean, description: Whether a document of the shared configuration was saved}
               lost-protection: {$ref: "#/components/schemas/LostProtection"}
               takeovers: {type: array, items: {type: string}, description: "With dry-run, one line for each route that a redirect would take from a running application"}
+  schemas:
+    LostProtection:
+      type: array
+      description: With dry-run, the applications that would lose protection for some or all of their requests
+      items:
+        type: object
+        required: [application, protection, widened]
+        properties:
+          application: {type: string}
+          protection: {type: array, items: {type: string, enum: [password, login, client-certificate, allow, deny, refusal]}}
+          widened: {type: boolean, description: "Whether protection that remains would admit another user, password, group or network"}
