@@ -68,6 +68,11 @@ public final class FileDefaultsTable implements Feature {
         this.table = new ReplicatedTable<>(DEFINITION, storage, peers, roster, worker);
     }
 
+    /** Returns the ID of this load balancer and its disk. */
+    public String id() {
+        return id;
+    }
+
     /** A restore keeps the entries that are on the disk, because the backup may lack later filters. */
     public static MergedFiles mergedOnRestore() {
         return MergedFiles.ofTableWithCopy(FILE, DEFINITION.codec().decoder()::decode);

@@ -139,8 +139,8 @@ public final class LocalAddresses {
         return saved().id().orElseThrow();
     }
 
-    /** Returns empty on a system other than Linux. */
-    private static Optional<String> namespace() {
+    /** Names the network namespace of this process until the next boot. Returns empty on a system other than Linux. */
+    public static Optional<String> namespace() {
         try {
             String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id"));
             return Optional.of(shortened(boot + Files.readSymbolicLink(Path.of("/proc/self/ns/net"))));

@@ -3,7 +3,6 @@ package io.scrimplb.app.routing;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.config.application.ApplicationFlag;
@@ -16,6 +15,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -44,7 +44,7 @@ public final class StaticBackends implements AutoCloseable {
     private static final Duration WAIT = Duration.ofSeconds(5);
 
     private final WatchedHosts hosts;
-    private final BiPredicate<String, HostPort> isOwn;
+    private final BiPredicate<Application, HostPort> isOwn;
     private final Consumer<List<StaticBackend>> changed;
     private List<Application> configured = List.of();
 
@@ -52,15 +52,16 @@ public final class StaticBackends implements AutoCloseable {
     private volatile @Nullable List<StaticBackend> published;
 
     /**
-     * @param isOwn tells whether a local address in the named shared document means this machine
+     * @param isOwn tells whether a local address of an application means this machine
      * @param changed called with all applications when one of them or an address changes; must not block
      */
     public StaticBackends(
-            HostLookup lookup, BiPredicate<String, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
+            HostLookup lookup, BiPredicate<Application, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
         this(new WatchedHosts(lookup, StaticBackends::chooseFamily), isOwn, changed);
     }
 
-    StaticBackends(WatchedHosts hosts, BiPredicate<String, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
+    StaticBackends(
+            WatchedHosts hosts, BiPredicate<Application, HostPort> isOwn, Consumer<List<StaticBackend>> changed) {
         this.hosts = hosts;
         this.isOwn = isOwn;
         this.changed = changed;
@@ -140,27 +141,27 @@ public final class StaticBackends implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns a problem for each shared application that this load balancer cannot reach at a local address. */
-    public synchronized List<Problem> foreignAddresses() {
-        Map<String, Problem> problems = new LinkedHashMap<>();
-        for (Application backend : foreign(configured)) {
-            ApplicationFlag flag = ApplicationFlag.of(backend);
-            String target = new ApplicationFlag(
-                            flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of())
-                    .text();
-            problems.putIfAbsent(
-                    backend.name(),
-                    RoutingProblem.SHARED_ADDRESS_LOCAL.about(
-                            backend.name(), arg("address", addressOf(backend)), arg("target", target)));
-        }
-        return List.copyOf(problems.values());
+    /** Returns an endpoint of each application that this load balancer cannot reach at a local address. */
+    public synchronized Collection<Application> foreignEndpoints() {
+        Map<String, Application> byName = new LinkedHashMap<>();
+        foreign(configured).forEach(backend -> byName.putIfAbsent(backend.name(), backend));
+        return byName.values();
+    }
+
+    /** Describes one of the {@link #foreignEndpoints} that a shared document defines. */
+    public static Problem foreignAddress(Application backend) {
+        ApplicationFlag flag = ApplicationFlag.of(backend);
+        String target = new ApplicationFlag(
+                        flag.name(), flag.target(), flag.protocol(), flag.listenPort(), List.of(), List.of())
+                .text();
+        return RoutingProblem.SHARED_ADDRESS_LOCAL.about(
+                backend.name(), arg("address", addressOf(backend)), arg("target", target));
     }
 
     /** Returns the shared endpoints whose {@linkplain LocalHosts local host} means another machine. */
     private List<Application> foreign(List<Application> backends) {
         List<Application> others = backends.stream()
-                .filter(backend -> backend.origin().kind() == Origin.Kind.DOCUMENT && backend.hasPort())
-                .filter(backend -> !isOwn.test(backend.name(), addressOf(backend)))
+                .filter(backend -> backend.hasPort() && !isOwn.test(backend, addressOf(backend)))
                 .toList();
         if (others.isEmpty()) {
             return others;

@@ -12,7 +12,6 @@ import io.scrimplb.app.acme.wildcard.Wildcards;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
@@ -40,16 +39,17 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public void addTo(BalancerCore balancer) {
-        // Changes to the acme section must take effect only after a restart. The ACME service is created lazily,
-        // possibly after a reload, so capture the startup settings for it now.
-        LoadBalancerConfig started = balancer.settings();
+
         var wildcards = new Wildcards(balancer);
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
-                () -> Stream.concat(AcmeConfig.of(started).wildcards().stream(), wildcards.names().stream())
+                () -> Stream.concat(
+                                AcmeConfig.of(balancer.config().acmeSettings()).wildcards().stream(),
+                                wildcards.names().stream())
                         .toList(),
                 tls -> new AcmeService(
-                        AcmeSettings.of(AcmeConfig.of(started), tls, () -> challenges(balancer), wildcards::providerOf),
+                        AcmeSettings.of(
+                                settingsForOrders(balancer), tls, () -> challenges(balancer), wildcards::providerOf),
                         balancer.certificates(),
                         balancer.metrics(),
                         balancer.peers(),
@@ -77,6 +77,12 @@ public final class AcmeModule implements FeatureModule {
     @Override
     public CommandSpec command(String name, CommandContext context) {
         return new CaCommand(context).spec();
+    }
+
+    /** A new load balancer may hear that HTTPS is on before it hears which CA the cluster uses. */
+    private static AcmeConfig settingsForOrders(BalancerCore balancer) {
+        balancer.clusterSettings().awaitArrival();
+        return AcmeConfig.of(balancer.config().useAcmeSettings());
     }
 
     private static TxtStore challenges(BalancerCore balancer) {

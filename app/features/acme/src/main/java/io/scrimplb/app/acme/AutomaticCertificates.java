@@ -85,6 +85,11 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         settingsChanged();
     }
 
+    @Override
+    public void settingsAdopted() {
+        settingsChanged();
+    }
+
     /** Reads the settings and the wildcards again. Does not block. */
     void settingsChanged() {
         if (isOn() || service != null) {

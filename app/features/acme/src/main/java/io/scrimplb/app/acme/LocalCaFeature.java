@@ -8,7 +8,6 @@ import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.certificates.CertificateNames;
-import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
@@ -42,16 +41,12 @@ final class LocalCaFeature implements Feature, BalancerExtension {
 
     private final BalancerCore balancer;
 
-    /** The settings at startup, because changes to the acme section need a restart. */
-    private final LoadBalancerConfig started;
-
     private final AtomicReference<@Nullable LocalCa> running = new AtomicReference<>();
     private volatile boolean closed;
     private volatile boolean httpsNoteLogged;
 
     LocalCaFeature(BalancerCore balancer) {
         this.balancer = balancer;
-        this.started = balancer.settings();
     }
 
     @Override
@@ -158,7 +153,9 @@ final class LocalCaFeature implements Feature, BalancerExtension {
         Set<String> local = new HashSet<>();
         for (String host : candidates) {
             if (CertificateNames.isLocal(host)
-                    && !(ordering && AcmeSettings.canOrderLocal(AcmeConfig.of(started), host))) {
+                    && !(ordering
+                            && AcmeSettings.canOrderLocal(
+                                    AcmeConfig.of(balancer.config().acmeSettings()), host))) {
                 local.add(host);
             }
         }

@@ -18,6 +18,7 @@ import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.platform.process.state.StateFormat;
 import io.scrimplb.app.platform.store.credentials.CredentialStore;
+import io.scrimplb.app.roles.balancer.SettingsTable;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.loss.LossReports;
@@ -230,7 +231,8 @@ final class BackupCommands {
                 CredentialStore.mergedOnRestore(),
                 GuardTable.mergedOnRestore(),
                 LossReports.mergedOnRestore(),
-                FileDefaultsTable.mergedOnRestore()));
+                FileDefaultsTable.mergedOnRestore(),
+                SettingsTable.mergedOnRestore()));
         ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
         return restoration.run(merged, ContainedFile::openFile);
     }

@@ -5,6 +5,7 @@ import io.scrimplb.app.platform.api.CredentialResources;
 import io.scrimplb.app.platform.api.MachineEntry;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
 import io.scrimplb.app.platform.cli.ConfigFlags;
 import io.scrimplb.app.platform.cli.ExitCode;
@@ -121,6 +122,30 @@ final class MemberCommands {
                     .println("Revoked " + done.revoked() + ": "
                             + ProcessApi.bind(answer, ReplicatedReply.class).message());
             return done.rotated() ? awaitRotation(process) : ExitCode.OK;
+        });
+    }
+
+    CommandSpec dropSettings() {
+        CommandSpec spec = CommandSpecs.create(
+                "drop-settings",
+                "Ends the settings that a former load balancer has left behind.",
+                "",
+                "Example:  scrimp config drop-settings lb1",
+                "",
+                "The settings in a load balancer's file stay in force after it has left the",
+                "cluster. 'scrimp status' lists those that no other file has.");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        Supplier<String> name = CommandSpecs.argument(spec, "NAME", "The load balancer that has left");
+        return CommandSpecs.setAction(spec, () -> {
+            JsonNode answer = context.loadBalancer(flags)
+                    .deleteIfThere("/api/v1/load-balancers/" + ProcessApi.encoded(name.get()) + "/settings")
+                    .orElseThrow(
+                            () -> new CommandFailure(
+                                    "no load balancer of this name has left settings behind; if it is only away, revoke it first"));
+            context.out()
+                    .println("Dropped the settings of " + name.get() + ": "
+                            + ProcessApi.bind(answer, ReplicatedReply.class).message());
+            return ExitCode.OK;
         });
     }
 

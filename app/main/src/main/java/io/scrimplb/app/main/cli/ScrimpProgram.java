@@ -227,6 +227,7 @@ final class ScrimpProgram {
                         .addSubcommand("set", new ConfigSetCommand(context).spec())
                         .addSubcommand("schema", new ConfigCommands(context).schema())
                         .addSubcommand("validate", new ConfigCommands(context).validate())
+                        .addSubcommand("drop-settings", new MemberCommands(context).dropSettings())
                         .addSubcommand(
                                 "secret",
                                 new ConfigCommands(context)

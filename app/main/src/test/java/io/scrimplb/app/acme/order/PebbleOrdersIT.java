@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.AcmeBalancers.LoadBalancer;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -248,7 +249,7 @@ class PebbleOrdersIT {
         return new AcmeSettings(
                 "me@example.com",
                 pebble.directoryUrl(),
-                Optional.of(pebble.roots()),
+                Optional.of(new PemTypes.Authorities(pebble.roots(), "")),
                 true,
                 anyHost -> hook.map(DnsHook::new),
                 challenge,

@@ -3,7 +3,6 @@ package io.scrimplb.app.it.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
@@ -98,7 +97,7 @@ class UnknownProtectionIT {
     }
 
     @Test
-    void aSecondLoadBalancerIsClosedUntilItHasTheFiltersForAllApplications() throws Exception {
+    void aSecondLoadBalancerThatDeclinesTheFiltersForAllApplicationsIsClosedUntilItIsReopened() throws Exception {
         int tcpPort = Ports.listen();
         ObjectNode first =
                 members.config("lb1").withObject("/load-balancer-config").put("allow", "192.0.2.1");
@@ -109,9 +108,12 @@ class UnknownProtectionIT {
                         .formatted(tcpPort, containers.port));
         first.put("allowed-listen-ports", "1");
         members.start("lb1");
-        JsonNode invitation = members.invite("lb2", "lb1");
-        assertThat(invitation.path("warnings").toString())
-                .contains("first copy", "'allow', 'allowed-listen-ports'", "503");
+        members.invite("lb2", "lb1");
+        members.config("lb2")
+                .withObject("/load-balancer-config")
+                .putArray("local-settings")
+                .add("allow")
+                .add("allowed-listen-ports");
         members.start("lb2");
 
         awaitStatus("lb1", "/", 403);
@@ -132,12 +134,13 @@ class UnknownProtectionIT {
         members.reload("lb2");
         awaitStatus("lb2", "/", 200);
         assertThat(forwards(tcpPort)).isTrue();
-        awaitProblem("lb1", "default-filters-differ");
-        awaitProblem("lb2", "default-filters-differ");
+
         second.remove("allow");
         reloadWithoutFilters("lb2");
         awaitStatus("lb2", "/", 200);
 
+        first.remove("allow");
+        reloadWithoutFilters("lb1");
         first.put("allow", "192.0.2.3");
         members.reload("lb1");
         awaitStatus("lb2", "/", 503);
@@ -145,14 +148,15 @@ class UnknownProtectionIT {
         members.call("lb2", "POST", "reopenings", "{\"route\": \"defaults\"}");
         awaitStatus("lb2", "/", 200);
         awaitStatus("lb1", "/", 403);
-        first.put("allow", "192.0.2.4");
-        members.reload("lb1");
-        awaitStatus("lb2", "/", 503);
+
+        second.remove("local-settings");
+        members.reload("lb2");
+        awaitStatus("lb2", "/", 403);
         first.remove("allow");
         reloadWithoutFilters("lb1");
         awaitStatus("lb1", "/", 200);
         awaitStatus("lb2", "/", 200);
-        Waiting.promptly("the warning ends", () -> !problems("lb1").contains("default-filters"));
+        Waiting.promptly("the error ends", () -> !problems("lb1").contains("default-filters"));
     }
 
     private void reloadWithoutFilters(String balancer) throws Exception {

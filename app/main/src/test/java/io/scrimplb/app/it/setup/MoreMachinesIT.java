@@ -2,7 +2,6 @@ package io.scrimplb.app.it.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.Admin;
 import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.Machine;
@@ -12,11 +11,9 @@ import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
-import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -116,47 +113,17 @@ class MoreMachinesIT {
     /** No application has a domain, so the CA is never contacted. */
     @Test
     @Tag(Part.SLOW)
-    void theCommandForALoadBalancerTurnsOnHttpsAndOneThatJoinsWithoutItIsNamed() throws Exception {
+    void anInvitedLoadBalancerTakesOverTheAcmeSettings() throws Exception {
         Machine first = machine("first");
         first.config().putObject("load-balancer-config").put("https-redirect-port", port);
         first.startBalancer("--acme", "me@example.com");
         String command = first.run("invite", "second", "--role", "lb");
 
-        assertThat(command).matches("scrimp lb --join \\S+ --acme me@example.com");
-        assertThat(first.run("invite")).doesNotContain("--acme");
+        assertThat(command).matches("scrimp lb --join \\S+");
 
-        machine("second").startBalancer("--join", invitation(command.replace(" --acme me@example.com", "")));
-        first.awaitLine("status", ".*certificates are not sent to second, .*");
-    }
-
-    @Test
-    @Tag(Part.SLOW)
-    void invitingALoadBalancerNamesTheHttpsSettingsAndFilesThatItNeeds() throws Exception {
-        Path chain = directory.resolve("shop.pem");
-        Path key = directory.resolve("shop.key");
-        TestCertificateAuthority.root("test")
-                .issueFor(Duration.ofDays(90), HOST)
-                .write(chain, key);
-        Machine first = machine("first");
-        ObjectNode settings = first.config().putObject("load-balancer-config").put("https-redirect-port", port);
-        settings.putArray("certificates")
-                .addObject()
-                .put("chain", chain.toString())
-                .put("key", key.toString());
-        settings.putObject("acme").put("directory", "https://ca.internal/private-path");
-        first.startBalancer("--acme", "me@example.com");
-
-        Scrimp forBalancer = first.start("invite", "--role", "lb");
-        assertThat(forBalancer.awaitExit()).isZero();
-        assertThat(forBalancer.stdout()).singleElement().asString().matches("scrimp lb --join \\S+");
-        assertThat(forBalancer.report())
-                .contains("ca.internal", "'acme'", "'certificates'")
-                .contains("'tls-chain-location'", "'tls-key-location'", chain + ", " + key)
-                .doesNotContain("private-path");
-
-        Scrimp forBackend = first.start("invite");
-        assertThat(forBackend.awaitExit()).isZero();
-        assertThat(forBackend.report()).doesNotContain("Warning");
+        Machine second = machine("second");
+        second.config().putObject("load-balancer-config").put("https-redirect-port", Ports.listen());
+        second.startBalancer("--join", invitation(command)).awaitLog("using the ACME server");
     }
 
     @Test

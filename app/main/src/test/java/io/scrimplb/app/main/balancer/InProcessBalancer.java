@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.platform.cluster.ClusterBootstrap;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.TestTimeouts;
 import io.scrimplb.app.platform.config.load.ConfigLoader;
 import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
@@ -25,7 +27,9 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import javax.net.ssl.SNIHostName;
@@ -63,6 +67,7 @@ public final class InProcessBalancer implements AutoCloseable {
     public final int https = ports[1];
     private final Path directory;
     private String top = "";
+    private String credential = "cluster-secret: " + SECRET;
     private SSLContext trust;
     private LoadBalancer running;
 
@@ -75,10 +80,22 @@ public final class InProcessBalancer implements AutoCloseable {
         return with(other.seedKeys());
     }
 
+    /** Makes it join with nothing but an invitation that the other one creates now. */
+    public InProcessBalancer invitedBy(InProcessBalancer other, String name) throws IOException {
+        JsonNode invited = other.admin("POST /api/v1/invitations", "{'role': 'lb', 'name': '" + name + "'}")
+                .json();
+        credential = "invitation: " + invited.path("invitation").asText();
+        return this;
+    }
+
     /** Returns the keys with which another member finds this one. */
     public String seedKeys() {
         return "provider: manual\nprovider-config: {addresses: '127.0.0.1:%d'}\n"
                 .formatted(running.clusterAddress().getPort());
+    }
+
+    public String clusterAddress() {
+        return "127.0.0.1:" + running.clusterAddress().getPort();
     }
 
     /** Adds top-level keys to its configuration file. */
@@ -101,13 +118,19 @@ public final class InProcessBalancer implements AutoCloseable {
 
     /** Starts it, and waits until it is ready. @param keys of {@code load-balancer-config}, in YAML's flow style */
     public InProcessBalancer start(String keys) throws Exception {
-        running = LoadBalancer.start(
-                new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
-                        .load(new LoadRequest(
-                                Optional.of(write(keys)), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
-                new ListenDefaults(HERE, http, https));
+        launch(Optional.of(write(keys)), Map.of());
         await().until(() -> running.notReady().isEmpty());
         return this;
+    }
+
+    /** Starts it with the file as it is, or without one. Does not wait. */
+    public void launch(Optional<Path> file, Map<String, String> variables) throws Exception {
+        Map<String, String> environment = new HashMap<>(TestTimeouts.ENVIRONMENT);
+        environment.putAll(variables);
+        LoadedConfig loaded = new ConfigLoader(ScrimpModules.schema(), environment, List.of())
+                .load(new LoadRequest(file, Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
+        running = LoadBalancer.start(
+                ClusterBootstrap.complete(loaded, Role.LOAD_BALANCER), new ListenDefaults(HERE, http, https));
     }
 
     /** Routes follow a moment later. */
@@ -122,12 +145,12 @@ public final class InProcessBalancer implements AutoCloseable {
         return Files.writeString(directory.resolve("lb.yaml"), """
                 %sbind-address: 127.0.0.1
                 port: 0
-                cluster-secret: %s
+                %s
                 admin-address: 127.0.0.1:0
                 admin-token: %s
                 load-balancer-config: {state-dir: %s, %s}
                 """.formatted(
-                        top, SECRET, ADMIN_TOKEN, directory.resolve("state"), keys));
+                        top, credential, ADMIN_TOKEN, directory.resolve("state"), keys));
     }
 
     /** Asks the admin address with the admin-token. @param line such as {@code GET /} */

@@ -79,12 +79,12 @@ class ProtectionAcrossBalancersTest {
     }
 
     @Test
-    void anAllowListInOneFileClosesTheOtherLoadBalancerAlthoughBothHaveADenyList() throws Exception {
+    void anAllowListInTheFiltersOfOneFileClosesTheOtherLoadBalancerAlthoughBothHaveADenyList() throws Exception {
         startBoth(DENY);
         first.save("site", "port: ORIGIN", "domains: a.test");
         running.forEach(sites -> sites.awaitAnswer(SITE, 200));
 
-        first.balancer.configure("", DENY + ", " + ALLOW);
+        first.balancer.configure("", "filters: [{deny: 192.0.2.9}, {" + ALLOW + "}]");
         first.balancer.command("reload");
 
         first.awaitAnswer(SITE, 403);

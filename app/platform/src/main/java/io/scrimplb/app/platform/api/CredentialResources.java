@@ -14,11 +14,9 @@ import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.config.RoutingHints;
-import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.TokenFlags;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.platform.store.ConfigStore;
@@ -41,7 +39,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -128,7 +125,7 @@ public final class CredentialResources {
      * @param command the command to run on the invited machine
      * @param dockerCommand the command to run instead if that machine has only Docker
      * @param hosts the addresses at which that machine looks for the load balancers
-     * @param warnings what must be checked, or copied to that machine, before the command is run
+     * @param warnings what must be checked before the command is run
      */
     public record Invited(
             String invitation,
@@ -145,16 +142,6 @@ public final class CredentialResources {
      * @param rotated whether the cluster secret was rotated because the revoked member knew it
      */
     public record Revoked(String revoked, boolean rotated) {}
-
-    private static final List<String> KEYS_TO_COPY = List.of(
-            "logins",
-            "console",
-            "auto-ban",
-            "trusted-proxies",
-            "identity-proxies",
-            "allowed-domains",
-            "allowed-listen-ports",
-            "static-backends");
 
     private final AccessControl access;
     private final ConfigStore store;
@@ -318,10 +305,7 @@ public final class CredentialResources {
                     List<String> warnings = proposed.map(CredentialResources::hostWarning).stream()
                             .toList();
                     if (role == Role.LOAD_BALANCER) {
-                        TlsConfig tls = loaded.get().config().loadBalancer().tls();
-                        arguments += acmeFlag(tls.ordering());
-                        warnings = Stream.concat(settingsWarning(loaded.get()).stream(), httpsWarnings(tls).stream())
-                                .toList();
+                        warnings = InvitationWarnings.forLoadBalancer(loaded.get());
                     }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
@@ -402,55 +386,6 @@ public final class CredentialResources {
         return "The machine will connect to port 9999 of " + host
                 + ", which must lead here, and does not through Cloudflare's proxy."
                 + " To choose another address, use the console's Machines page or 'scrimp invite --host HOST'.";
-    }
-
-    /**
-     * Returns the flag without which an invited load balancer would serve this one's HTTPS sites as plain HTTP. The
-     * result is empty if another CA is configured, because the flag alone would select Let's Encrypt.
-     */
-    static String acmeFlag(TlsConfig.Ordering ordering) {
-        if (ordering.email().isEmpty() || ordering.authorityHost().isPresent()) {
-            return "";
-        }
-        return " --acme " + QuotedText.forShell(ordering.email().get());
-    }
-
-    /** Names the settings of this load balancer's file that decide who is served, and which a new one lacks. */
-    static Optional<String> settingsWarning(LoadedConfig config) {
-        List<String> keys = new ArrayList<>(config.setAmong(ApplicationDefaults.ACCESS_KEYS));
-        keys.addAll(config.setAmong(KEYS_TO_COPY));
-        String consequence =
-                config.config().loadBalancer().defaults().fileAccessHashes().isEmpty()
-                        ? ""
-                        : " It answers every request with 503 until it has the access rules for all applications,"
-                                + " which you can also share in the document defaults/applications.";
-        return Optional.of("Configuration files are not shared, so first copy these settings to the new load balancer: "
-                        + String.join(", ", keys) + "." + consequence)
-                .filter(warning -> !keys.isEmpty());
-    }
-
-    /** Describes the HTTPS settings that the command cannot carry, because they may involve secrets and files. */
-    private static List<String> httpsWarnings(TlsConfig tls) {
-        List<String> warnings = new ArrayList<>();
-        tls.ordering()
-                .authorityHost()
-                .ifPresent(
-                        host -> warnings.add("The new load balancer cannot serve HTTPS with certificates from " + host
-                                + " unless you first copy the setting 'acme' to it, along with any"
-                                + " files and secrets that the setting refers to."
-                                + " If you start this load balancer with --acme, add that flag as well."));
-        if (!tls.certificates().isEmpty()) {
-            List<String> files = tls.certificates().stream()
-                    .flatMap(certificate -> Stream.of(certificate.chain(), certificate.key()))
-                    .map(file -> file.toAbsolutePath().toString())
-                    .distinct()
-                    .toList();
-            warnings.add("The new load balancer cannot serve HTTPS with your own certificates unless you first copy"
-                    + " the setting 'certificates' (or 'tls-chain-location' and"
-                    + " 'tls-key-location') and these files to it: "
-                    + String.join(", ", files));
-        }
-        return warnings;
     }
 
     /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */

@@ -4,6 +4,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.PolledFile;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +39,9 @@ public final class CertificateFileWatcher implements AutoCloseable {
     private final CertificateRegistry registry;
     private final Duration interval;
     private Map<CertificateFile, WatchedCertificate> watched = Map.of();
+    private List<CertificateEntry> own = List.of();
+    private List<CertificateEntry> adopted = List.of();
+    private Runnable listener = () -> {};
     private Set<String> loggedDates = Set.of();
     private final Worker worker = Worker.named("certificates");
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
@@ -65,15 +70,45 @@ public final class CertificateFileWatcher implements AutoCloseable {
         polls = worker.repeat(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
     }
 
+    /** Returns what this machine's files held when they were last read. */
+    public synchronized List<CertificateEntry> own() {
+        return own;
+    }
+
+    /** @param changed runs when the result of {@link #own} changes; must not block */
+    public synchronized void onChange(Runnable changed) {
+        listener = changed;
+    }
+
+    /** Sets the certificates from the files of other load balancers. This machine's files take precedence. */
+    public synchronized void setAdopted(List<CertificateSpec> certificates) {
+        adopted = certificates.stream().map(CertificateEntry::of).toList();
+        updateRegistry();
+    }
+
+    private void updateRegistry() {
+        Stream<CertificateEntry> others = adopted.stream()
+                .filter(entry -> own.stream().noneMatch(ours -> chainOf(ours).equals(chainOf(entry))));
+        registry.replace(
+                CertificateSource.FILE, Stream.concat(own.stream(), others).toList());
+    }
+
+    private static Optional<List<X509Certificate>> chainOf(CertificateEntry entry) {
+        return entry.certificate().map(CertificateSpec::chain);
+    }
+
     private synchronized void tick() {
         poll(false);
     }
 
     private void poll(boolean atOnce) {
         watched.values().forEach(certificate -> certificate.poll(atOnce));
-        registry.replace(
-                CertificateSource.FILE,
-                watched.values().stream().map(WatchedCertificate::entry).toList());
+        List<CertificateEntry> before = own;
+        own = watched.values().stream().map(WatchedCertificate::entry).toList();
+        updateRegistry();
+        if (!own.equals(before)) {
+            listener.run();
+        }
         logDates();
     }
 

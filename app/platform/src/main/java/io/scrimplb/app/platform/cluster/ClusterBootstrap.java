@@ -281,6 +281,7 @@ public final class ClusterBootstrap {
             if (role == Role.LOAD_BALANCER && !lastRanWithAnyOf(answer.secrets(), directory)) {
                 Path state = config.loadBalancer().tls().statePath();
                 setAsideSharedConfiguration(state);
+                setAsideSettings(state.resolve(SavedStates.DIRECTORY));
                 Files.deleteIfExists(state.resolve(SavedStates.DIRECTORY).resolve(Roster.FILE));
             }
             saved.write(directory);
@@ -307,6 +308,16 @@ public final class ClusterBootstrap {
                 .anyMatch(last -> secrets.stream()
                         .anyMatch(secret -> last.secrets().contains(secret)
                                 || last.origin().equals(SavedCredential.originOf(secret))));
+    }
+
+    /** The users and keys of a former cluster's load balancers must not reach the new cluster. */
+    private static void setAsideSettings(Path directory) throws IOException {
+        Files.deleteIfExists(directory.resolve(SavedStates.SETTINGS_BEFORE_UPGRADE));
+        Files.deleteIfExists(directory.resolve(SavedStates.SETTINGS + SavedStates.COPY));
+        Path settings = directory.resolve(SavedStates.SETTINGS);
+        if (Files.exists(settings)) {
+            Files.move(settings, Path.of(settings + ".before-" + Instant.now().getEpochSecond()));
+        }
     }
 
     /** Keeps the documents of a former cluster from being merged into the cluster that this load balancer joins. */

@@ -157,8 +157,9 @@ public final class ConfigChecks {
                         + IpLiteral.toText(address) + "; use another address of this machine");
     }
 
-    private void checkLoadBalancer(Values root, ConfigSchema schema) {
+    void checkLoadBalancer(Values root, ConfigSchema schema) {
         TlsSchema.check(root, problems);
+        ClusterSettings.checkLocalKeys(root, schema, problems);
         if (root.has(LoadBalancerSchema.LISTEN_ADDRESS)) {
             root.find(LoadBalancerSchema.LISTEN_ADDRESS)
                     .flatMap(ConfigChecks::listenAddressFault)

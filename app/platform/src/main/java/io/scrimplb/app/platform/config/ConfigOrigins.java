@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.config;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
@@ -48,7 +49,12 @@ final class ConfigOrigins {
         }
         List<FilterSource> sources = new ArrayList<>();
         origins.forEach((name, origin) -> sources.add(new FilterSource(origin, setBy(name, all))));
-        return new ApplicationDefaults(all, sources);
+        List<String> localKeys = root.need(LoadBalancerSchema.LOCAL_SETTINGS);
+        List<Key<?>> unshared = SettingsSchema.DEFAULTS.stream()
+                .filter(key -> localKeys.contains(key.name()))
+                .toList();
+        return new ApplicationDefaults(
+                all, sources, SettingsSchema.toLayer(root.only(unshared)).accessHashes());
     }
 
     private static Origin ofFile(Origin.Kind kind, ValueOrigin.InFile place) {

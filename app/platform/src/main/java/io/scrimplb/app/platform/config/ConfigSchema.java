@@ -5,6 +5,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.platform.config.ConfigSection.Place;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -62,6 +63,19 @@ public final class ConfigSchema {
     /** Returns the keys that configure a load balancer, or those for this machine's applications. */
     public List<Key<?>> keys(Role role) {
         return role == Role.LOAD_BALANCER ? loadBalancer : backend;
+    }
+
+    /** Returns the keys that describe the cluster, in the order of the file. See {@link ClusterSettings}. */
+    List<Key<?>> clusterKeys() {
+        List<Key<?>> wanted = new ArrayList<>(SettingsSchema.DEFAULTS);
+        wanted.addAll(List.of(
+                LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
+                LoadBalancerSchema.ALLOWED_DOMAINS,
+                LoadBalancerSchema.STATIC_BACKENDS));
+        sections.stream().filter(ConfigSection::describesCluster).forEach(section -> wanted.add(section.key()));
+        return loadBalancer.stream()
+                .filter(key -> wanted.stream().anyMatch(other -> other == key))
+                .toList();
     }
 
     /** Returns the type of the whole configuration file. */

@@ -89,4 +89,9 @@ public interface ConfigSection {
     default boolean isReloadable() {
         return false;
     }
+
+    /** Returns true if this section describes the cluster, so that the other load balancers {@linkplain ClusterSettings adopt} it. */
+    default boolean describesCluster() {
+        return false;
+    }
 }

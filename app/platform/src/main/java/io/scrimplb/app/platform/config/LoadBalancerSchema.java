@@ -102,6 +102,13 @@ public final class LoadBalancerSchema {
                             LocalTargetSchema.FILES)),
             "Applications on machines that do not run 'scrimp backend'.");
 
+    static final Key<List<String>> LOCAL_SETTINGS = Key.of(
+            "local-settings",
+            new ListType<>("keys", ScalarTypes.TEXT),
+            "Keys that this load balancer neither passes to the other load balancers nor takes from them, such as"
+                    + " 'allow' on an internal load balancer. Default: the keys in which the load balancers differed"
+                    + " when they were upgraded to a release that shares settings, and otherwise none.");
+
     static final Key<Values> LIMITS = Key.of(
             "limits",
             ObjectType.implied(
@@ -187,7 +194,7 @@ public final class LoadBalancerSchema {
         keys.addAll(TlsSchema.keysWith(Place.CERTIFICATES.keysOf(sections)));
         keys.addAll(List.of(LISTEN_ADDRESS, ALLOWED_LISTEN_PORTS, ALLOWED_DOMAINS));
         keys.addAll(SettingsSchema.DEFAULTS);
-        keys.addAll(List.of(TRANSPORT, TRUSTED_PROXIES, IDENTITY_PROXIES, STATIC_BACKENDS));
+        keys.addAll(List.of(TRANSPORT, TRUSTED_PROXIES, IDENTITY_PROXIES, LOCAL_SETTINGS, STATIC_BACKENDS));
         keys.addAll(Place.LOGINS.keysOf(sections));
         keys.addAll(List.of(LIMITS, TIMEOUTS));
         keys.addAll(Place.LOAD_BALANCER.keysOf(sections));

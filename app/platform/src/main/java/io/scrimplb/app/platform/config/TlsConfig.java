@@ -11,7 +11,7 @@ import java.util.Optional;
  * The TLS settings for client connections.
  *
  * @param certificates the certificate files; the first is the default
- * @param hasUploads whether an operator has uploaded certificates
+ * @param hasUploads whether there are certificates that were uploaded, or are in the files of other load balancers
  * @param ordering the settings for obtaining certificates through ACME
  * @param stateDirectory where ACME certificates are stored; empty for the default
  * @param redirect the port that redirects to HTTPS
@@ -52,9 +52,12 @@ public record TlsConfig(
         if (shared.acmeEmail().isEmpty()) {
             return this;
         }
-        Ordering on = new Ordering(shared.acmeEmail(), ordering.authorityHost());
+        return withOrdering(new Ordering(shared.acmeEmail(), ordering.authorityHost()));
+    }
+
+    TlsConfig withOrdering(Ordering other) {
         return new TlsConfig(
-                certificates, hasUploads, on, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
+                certificates, hasUploads, other, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }
 
     /** Returns a copy with the ACME settings and the state directory taken from {@code other}. */

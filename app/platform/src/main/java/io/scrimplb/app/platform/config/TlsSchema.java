@@ -209,21 +209,25 @@ public final class TlsSchema {
         for (Values certificate : balancer.need(CERTIFICATES)) {
             certificates.add(certificate.to(CertificateFile.class));
         }
-        TlsConfig.Ordering ordering = TlsConfig.Ordering.OFF;
-        for (Record section : sections) {
-            if (section instanceof RoutingHints hints) {
-                ordering = hints.certificateOrdering().orElse(ordering);
-            }
-        }
         return new TlsConfig(
                 certificates,
                 false,
-                ordering,
+                ordering(sections),
                 balancer.find(STATE_DIR),
                 balancer.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
                 balancer.need(PLAIN_PORTS),
                 balancer.need(PORT_FALLBACK),
                 balancer.need(HTTP2),
                 balancer.need(HTTP3));
+    }
+
+    static TlsConfig.Ordering ordering(List<Record> sections) {
+        TlsConfig.Ordering ordering = TlsConfig.Ordering.OFF;
+        for (Record section : sections) {
+            if (section instanceof RoutingHints hints) {
+                ordering = hints.certificateOrdering().orElse(ordering);
+            }
+        }
+        return ordering;
     }
 }

@@ -223,7 +223,7 @@ public final class FeatureContext {
     /**
      * Adds a reload listener.
      *
-     * @param listener called after each attempt to reload the configuration; must not block
+     * @param listener called after each attempt to reload the configuration, and when a load balancer has adopted settings of another; must not block
      */
     public void onReload(Runnable listener) {
         reloadListeners.add(listener);

@@ -45,7 +45,8 @@ public final class StateUpgrade {
                 LocalAddressesToFormat3.convert(files);
                 OpenClusterToFormat3.convert(files);
             },
-            GuardsToFormat4::convert);
+            GuardsToFormat4::convert,
+            SettingsToFormat5::convert);
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =

@@ -112,6 +112,9 @@ public final class BalancerCore {
     private final TunnelLabels labels = new TunnelLabels();
     private final LocalAddresses localAddresses;
     private final ActiveConfig config;
+    private final ConfigReloads reloads;
+    private final SettingsTable clusterSettings;
+    private final FileDefaultsTable defaults;
     private final Registry registry;
     private final ControlLoop control;
     private final LossReports losses;
@@ -193,14 +196,18 @@ public final class BalancerCore {
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
         proxy.addLocalEndpoints(local);
         this.localAddresses = new LocalAddresses(files);
+        var certificateFiles = new CertificateFileWatcher(certificates);
         this.config = new ActiveConfig(
-                watch,
+                watch.started(),
                 listen,
                 control,
-                new CertificateFileWatcher(certificates),
+                certificateFiles,
                 local,
                 localAddresses,
                 () -> cluster.ownAddresses(admin.address()));
+        this.reloads = new ConfigReloads(watch, config, listen, control);
+        this.defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
+        this.clusterSettings = new SettingsTable(defaults.id(), this, certificateFiles);
         config.rules()
                 .onEdit((before, after) -> control.execute(() -> losses.editing(
                         before, after, control.status().registry().definitions())));
@@ -310,7 +317,7 @@ public final class BalancerCore {
             MissingCertificates uncovered,
             ClusterMark mark) {
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
-        var defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
+
         config.rules().onEnding(new DocumentEndings(control, guards, defaults)::end);
         var answers = new PlacementAnswers(
                 control,
@@ -332,7 +339,10 @@ public final class BalancerCore {
         add(FeatureGroup.STATE_FILES, Feature.of(files));
         add(FeatureGroup.CLUSTER, cluster);
         add(FeatureGroup.SEED, Feature.onStart(cluster::publish));
-        add(FeatureGroup.CONFIGURATION, credentials, access, config);
+        add(FeatureGroup.CONFIGURATION, credentials, access, reloads, config, clusterSettings);
+        if (listen.open()) {
+            add(FeatureGroup.CONFIGURATION, new ListenAddressCheck(config::listenAddresses));
+        }
         add(FeatureGroup.READINESS, readiness);
         add(FeatureGroup.LOCAL_ENDPOINTS, local);
         add(FeatureGroup.TUNNELS, tunnels);
@@ -482,13 +492,28 @@ public final class BalancerCore {
 
     /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
-        Reload result = config.reload(
+        Reload result = reloads.reload(
                 proxy.openAddresses(), fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
+        clusterSettings.publish();
+        extensions.forEach(BalancerExtension::settingsAdopted);
         return result.withApplicationFiles(Optional.of(files), config.loaded());
     }
 
-    /** Returns the current load balancer settings from the configuration file. */
+    /** Puts settings into effect that have come from another load balancer. May block on DNS lookups. */
+    void useAdoptedSettings() {
+        config.updatePolicy();
+        config.staticApplications();
+        context.reloaded();
+        extensions.forEach(BalancerExtension::settingsAdopted);
+    }
+
+    /** Returns the feature that exchanges the settings in the configuration files of the load balancers. */
+    public SettingsTable clusterSettings() {
+        return clusterSettings;
+    }
+
+    /** Returns the current load balancer settings from the configuration file, and those adopted from other load balancers. */
     public LoadBalancerConfig settings() {
         return config.loaded().config().loadBalancer();
     }

@@ -48,6 +48,9 @@ public interface BalancerExtension {
     /** Called after the configuration file has been reloaded successfully. May block. */
     default void reloaded(LoadedConfig fresh) {}
 
+    /** Called when the settings that come from the files of other load balancers may have changed. */
+    default void settingsAdopted() {}
+
     /** Called when this load balancer's cluster address changes. */
     default void moved() {}
 

@@ -66,6 +66,7 @@ final class ActiveConfigTest {
     private Path file;
     private ControlLoop control;
     private ActiveConfig config;
+    private ConfigReloads reloads;
 
     @BeforeEach
     void start() throws Exception {
@@ -82,14 +83,15 @@ final class ActiveConfigTest {
                 output,
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
+        var watch = new ConfigurationWatch(
+                new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+                        .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
+                Role.LOAD_BALANCER,
+                Optional.empty());
+        var listen = new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443);
         config = new ActiveConfig(
-                new ConfigurationWatch(
-                        new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
-                                .load(new LoadRequest(
-                                        Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
-                        Role.LOAD_BALANCER,
-                        Optional.empty()),
-                new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443),
+                watch.started(),
+                listen,
                 control,
                 certificateFiles,
                 new LocalApplications(Optional.empty(), Optional.empty(), state -> (name, directory, held) -> {
@@ -97,6 +99,7 @@ final class ActiveConfigTest {
                 }),
                 new LocalAddresses(new SavedStates(new StateDirectory(file.resolveSibling("state")), Worker::named)),
                 () -> Set.of());
+        reloads = new ConfigReloads(watch, config, listen, control);
         control.start(config.policy(), config.staticApplications(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
     }
 
@@ -152,12 +155,12 @@ final class ActiveConfigTest {
         assertThat(legacy().queue().maxWaiting()).isEqualTo(5);
 
         Files.writeString(file, FILE.formatted("6"));
-        assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
+        assertThat(reloads.reload(Set.of(), fresh -> {}).errors()).isEmpty();
         await().until(() -> legacy().queue().maxWaiting() == 6);
         assertThat(legacy().queue().maxInFlight()).isEqualTo(7);
 
         Files.writeString(file, FILE.formatted("\"many\""));
-        assertThat(config.reload(Set.of(), fresh -> {}).errors())
+        assertThat(reloads.reload(Set.of(), fresh -> {}).errors())
                 .singleElement()
                 .asString()
                 .contains("lb.json:1:", "queue-size");
@@ -177,7 +180,7 @@ final class ActiveConfigTest {
         for (int size = 6; size < 10; size++) {
             Files.writeString(file, FILE.formatted(size));
 
-            assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
+            assertThat(reloads.reload(Set.of(), fresh -> {}).errors()).isEmpty();
 
             assertThat(legacy().queue().maxWaiting()).isEqualTo(size);
         }
@@ -251,7 +254,7 @@ final class ActiveConfigTest {
         Files.writeString(file, """
                 {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}], "static-backends": [
                   {"name": "legacy", "address": ["10.0.0.7:1"], "body-bytes": 9, "filters": [{"allow": "10.1.0.0/16"}]}]}}""");
-        assertThat(config.reload(Set.of(), fresh -> {}).errors()).isEmpty();
+        assertThat(reloads.reload(Set.of(), fresh -> {}).errors()).isEmpty();
     }
 
     @ParameterizedTest

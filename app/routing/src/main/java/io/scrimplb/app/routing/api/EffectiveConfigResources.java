@@ -308,8 +308,15 @@ public final class EffectiveConfigResources {
         }
         return decided.hasStaticBackend(application)
                 ? new ValueOrigin.Document("static-backends/" + application)
-                : new ValueOrigin.InFile(
-                        loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
+                : new ValueOrigin.InFile(fileOfStaticBackend(application), 0, 0);
+    }
+
+    private String fileOfStaticBackend(String application) {
+        LoadedConfig config = loaded.get();
+        return config.authorOfStaticBackend(application)
+                .map(machine -> "the configuration of " + machine)
+                .or(() -> config.file().map(Object::toString))
+                .orElse("static-backends");
     }
 
     private static Reply json(AdminRequest request, List<EffectiveValue> values) throws IOException {

@@ -317,14 +317,14 @@ public enum RoutingProblem implements ProblemCode {
             "The new configuration of {name} lacks protection",
             "Access is restricted for all applications with {filters}, and an omission does not end that.{advice}",
             "Put it back. To serve without it, run 'scrimp reopen defaults' on {name}, and reload again.")),
-    DEFAULT_FILTERS_MISSING(error(
-            "load balancer",
-            "The load balancer {name} answers requests with 503",
-            "The configuration file of {other} restricts access to all applications with {filters}, and this load"
-                    + " balancer has no filter of that kind.",
-            "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
-                    + " document defaults/applications. To serve without it, run 'scrimp reopen defaults' on {name}."
-                    + " A later change to the filters in the file of {other} closes it again.")),
+    DEFAULT_FILTERS_MISSING(
+            error(
+                    "load balancer",
+                    "The load balancer {name} answers requests with 503",
+                    "The configuration file of {other} restricts access to all applications with {filters}, and this load"
+                            + " balancer has no filter of that kind.",
+                    "To take it over, remove that key from the configuration of {name} and from its local-settings, or add"
+                            + " the filter there, and run 'scrimp reload'. To serve without it, run 'scrimp reopen defaults' on {name}.")),
     DEFAULT_FILTERS_UNREAD(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",
@@ -333,12 +333,55 @@ public enum RoutingProblem implements ProblemCode {
             "Give {name} the same setting 'store' as {other} and restart it, or let it reach the database. To serve"
                     + " without the filters, run 'scrimp reopen defaults' on {name}. A later change to that document"
                     + " closes it again.")),
-    DEFAULT_FILTERS_DIFFER(warning(
+    SETTING_OUTDATED(warning(
             "load balancer",
-            "The load balancers {name} and {other} admit different clients",
-            "Their access filters for all applications differ: {name} has {theirs}, and {other} has {ours}.",
-            "Unless that is intended, give both the same filters and run 'scrimp reload', or move the filters to the"
-                    + " document defaults/applications.")),
+            "The load balancer {name} keeps outdated settings in force",
+            "The configuration of {other} has a later version of {settings}, but that of {name} has its own, which wins"
+                    + " there. A user or an address that you have removed may still be admitted.",
+            "Delete the copy on {name}, and run 'scrimp reload' there. If the difference is intended, write"
+                    + " {line} into its configuration file instead.")),
+    SETTING_REMOVED_ELSEWHERE(
+            warning(
+                    "load balancer",
+                    "The load balancer {name} keeps removed settings in force",
+                    "You have removed {settings} from the configuration of {other}, but that of {name} has a copy, which holds on"
+                            + " all load balancers.",
+                    "Delete the copy on {name}, or save its configuration file again to confirm it. Then run 'scrimp reload' there.")),
+    SETTING_NOT_SHARED(warning(
+            "load balancer",
+            "The load balancer {other} lacks settings of {name}",
+            "The two differed in {settings} when they were upgraded, and that difference has been kept.",
+            "Write {line} into the configuration file of {name}, leave out the keys that all load balancers should"
+                    + " get, and run 'scrimp reload' there.")),
+    SETTINGS_HELD_BACK(warning(
+            "load balancer",
+            "The configuration of {name} does not reach the other load balancers",
+            "The file {file} is missing, empty or older than before, so the other load balancers keep its former settings.",
+            "Put the current file back. If the change is intended, save the file again, with at least an empty object in"
+                    + " it. Then reload or restart {name}.")),
+    SETTINGS_OF_FORMER_MACHINE(warning(
+            "load balancer",
+            "Settings of the former load balancer {name} are still in force",
+            "{name} has left the cluster, and no other configuration has its settings {settings}.",
+            "Add those that you need to the configuration of another load balancer, and reload that. Then run"
+                    + " 'scrimp config drop-settings {name}'.")),
+    ADOPTED_SETTING_NEEDS_RESTART(warning(
+            "setting",
+            "{machine} needs a restart",
+            "The setting {name} has changed on another load balancer, and takes effect here only after a restart.",
+            "Restart this load balancer.")),
+    SETTING_UNUSABLE(error(
+            "setting",
+            "{machine} cannot use the setting {name} of {other}",
+            "{error}",
+            "Correct the configuration of either load balancer, and run 'scrimp reload' there. If {other} runs a newer"
+                    + " release, upgrade this one.")),
+    SETTING_OF_ONE_MACHINE(warning(
+            "setting",
+            "{machine} cannot use the setting {name} of {other}",
+            "It names a directory, a socket or a local address, which only {other} can reach.",
+            "On {other}, move a static backend to 'applications', which all load balancers reach. Give a login an"
+                    + " 'application', or an address that is the same for all machines.")),
     GUARDS_DAMAGED(error(
             "load balancer",
             "The load balancer {name} answers requests with 503",

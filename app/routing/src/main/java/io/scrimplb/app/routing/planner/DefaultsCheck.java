@@ -51,8 +51,12 @@ public final class DefaultsCheck {
     private final FileDefaults own;
     private final List<FileDefaults> others;
     private final List<FilterSpec> filters;
-    private final List<String> localHashes;
-    private final List<String> sharedHashes;
+    /** The filters of this load balancer's configuration that are meant for the others too. */
+    private final List<String> binding;
+
+    /** The filters from the files of other load balancers. They are recorded there, and replace none that this one has lost. */
+    private final List<Restriction> adopted;
+
     private final Store store;
     private final FilterSource document;
     private final List<FilterSource> sources;
@@ -81,8 +85,9 @@ public final class DefaultsCheck {
                 .sorted(FileDefaults.OLDEST_FIRST)
                 .toList();
         this.filters = defaults.settings().filters();
-        this.localHashes = defaults.fileAccessHashes();
-        this.sharedHashes = shared.defaults().layer().accessHashes();
+        this.binding = defaults.sharedAccessHashes();
+        this.adopted = Restriction.in(defaults.adoptedAccessFilters(), List.of("/"), hash -> Layer.DEFINITION);
+
         this.store = shared.store();
         this.document = new FilterSource(
                 new Origin(Origin.Kind.DOCUMENT, DOCUMENT, shared.stampMillis(DOCUMENT)),
@@ -93,7 +98,8 @@ public final class DefaultsCheck {
                 sources.stream()
                         .flatMap(source -> protectionsOf(source).stream())
                         .toList(),
-                withShared(localHashes));
+                Stream.concat(defaults.fileAccessHashes().stream(), shared.defaults().layer().accessHashes().stream())
+                        .collect(Collectors.toSet()));
         this.lost = lostOf(own);
     }
 
@@ -102,10 +108,6 @@ public final class DefaultsCheck {
                 .map(restriction ->
                         Protection.of(restriction, "", source.origin().timeMillis()))
                 .toList();
-    }
-
-    private Set<String> withShared(List<String> hashes) {
-        return Stream.concat(hashes.stream(), sharedHashes.stream()).collect(Collectors.toSet());
     }
 
     private List<FileDefaults> all() {
@@ -149,7 +151,11 @@ public final class DefaultsCheck {
                 .filter(place -> lost.isEmpty() || isRecorded(place.origin()))
                 .map(place -> place.without(rule::isTooOld));
         List<Place> places = Stream.concat(applied, lost.stream()).toList();
-        List<String> hashes = lost.stream().allMatch(Place::isShared) ? localHashes : own.hashes();
+        List<String> hashes = hasLostOwnFilters()
+                ? Stream.concat(own.hashes().stream(), binding.stream())
+                        .distinct()
+                        .toList()
+                : binding;
         Optional<TrustedProxies> proxies = lostProxies().isEmpty() ? presentProxies() : own.proxies();
         if (hashes.equals(own.hashes()) && places.equals(own.places()) && proxies.equals(own.proxies())) {
             return own;
@@ -159,7 +165,7 @@ public final class DefaultsCheck {
                 own.id(),
                 own.machine(),
                 hashes,
-                hasGained(places) ? stamp : own.stampMillis(),
+                hasGained(places, hashes) ? stamp : own.stampMillis(),
                 places,
                 proxies,
                 stamp,
@@ -168,18 +174,23 @@ public final class DefaultsCheck {
                 own.endings());
     }
 
-    /** Returns whether the file or the environment has a restriction that is not recorded. */
-    private boolean hasGained(List<Place> places) {
-        List<Restriction> known = localRestrictions(own.places());
-        return localRestrictions(places).stream()
-                .anyMatch(next -> known.stream().noneMatch(had -> had.hash().equals(next.hash())));
+    /** Returns whether the file or the environment has a kind of restriction for all load balancers that is not recorded. */
+    private boolean hasGained(List<Place> places, List<String> hashes) {
+        List<Restriction> known = localRestrictions(own.places(), own.hashes());
+        return localRestrictions(places, hashes).stream()
+                .anyMatch(next -> known.stream().noneMatch(had -> standsFor(had, next)));
     }
 
-    private static List<Restriction> localRestrictions(List<Place> places) {
+    private static boolean standsFor(Restriction present, Restriction wanted) {
+        return present.hash().equals(wanted.hash()) || present.covers(wanted, Route.EVERYWHERE);
+    }
+
+    private static List<Restriction> localRestrictions(List<Place> places, List<String> hashes) {
         return places.stream()
                 .filter(place -> !place.isShared())
                 .flatMap(place -> place.recorded().stream())
                 .map(Protection::restriction)
+                .filter(restriction -> hashes.contains(restriction.hash()))
                 .toList();
     }
 
@@ -233,7 +244,10 @@ public final class DefaultsCheck {
         List<Protection> missing = new ArrayList<>();
         if (other.stampMillis() > own.acceptedMillis() && !isReopenedAfter(other, other.stampMillis())) {
             guardOf(other).inForce().stream()
-                    .filter(theirs -> theirs.layer() != Layer.OVERRIDE && lacksKindOf(theirs))
+                    .filter(theirs -> theirs.layer() != Layer.OVERRIDE
+                            && other.hashes().contains(theirs.hash())
+                            && lacksKindOf(theirs))
+                    .filter(theirs -> adopted.stream().noneMatch(ours -> standsFor(ours, theirs.restriction())))
                     .forEach(missing::add);
         }
         if (other.places().stream().anyMatch(place -> place.isShared() && willNotArrive(place, other))) {
@@ -245,7 +259,7 @@ public final class DefaultsCheck {
         return placesOf(other, missing);
     }
 
-    /** If both files have a filter of one kind, they merely {@linkplain #differenceFrom differ}. */
+    /** If both files have a filter of one kind, they merely differ. */
     private boolean lacksKindOf(Protection theirs) {
         return !offer.hashes().contains(theirs.hash())
                 && offer.protections().stream()
@@ -319,6 +333,11 @@ public final class DefaultsCheck {
                 .toList();
     }
 
+    /** Returns whether the file or the environment lacks filters that the operator has not ended. */
+    public boolean hasLostOwnFilters() {
+        return !lost.stream().allMatch(Place::isShared);
+    }
+
     /** Returns the filters that this load balancer has had itself, and has lost. */
     public List<Place> lost() {
         return lost;
@@ -350,8 +369,8 @@ public final class DefaultsCheck {
                 new FileDefaults(
                         own.id(),
                         own.machine(),
-                        localHashes,
-                        hasGained(presentPlaces()) ? stamp : own.stampMillis(),
+                        binding,
+                        hasGained(presentPlaces(), binding) ? stamp : own.stampMillis(),
                         presentPlaces(),
                         presentProxies(),
                         stamp,
@@ -413,20 +432,6 @@ public final class DefaultsCheck {
                                 own.proxies().orElseThrow().file().id())));
     }
 
-    /** Returns a warning if the named load balancer serves with other filters from its file than this one. */
-    public Optional<Problem> differenceFrom(String machine) {
-        return others.stream()
-                .filter(other -> other.machine().equals(machine) && other.updatedMillis() > 0)
-                .max(FileDefaults.OLDEST_FIRST)
-                .filter(other ->
-                        missing().isEmpty() && !withShared(other.hashes()).equals(withShared(localHashes)))
-                .map(other -> RoutingProblem.DEFAULT_FILTERS_DIFFER.about(
-                        machine,
-                        arg("theirs", describe(other.places())),
-                        arg("other", own.machine()),
-                        arg("ours", describe(own.places()))));
-    }
-
     private String remainder() {
         String summary = Restriction.summarize(filters);
         String outcome =
@@ -438,9 +443,7 @@ public final class DefaultsCheck {
     }
 
     private static String describe(List<Place> places) {
-        return places.isEmpty()
-                ? "none"
-                : Findings.listed(
-                        places.stream().map(Place::description).distinct().toList());
+        return Findings.listed(
+                places.stream().map(Place::description).distinct().toList());
     }
 }

@@ -18,13 +18,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. Configuration files are
- * not shared, so this record also keeps the other load balancers from serving without the filters in that file.
+ * The access filters that one load balancer has applied to all applications; see {@link DefaultsCheck}. This record also
+ * keeps another load balancer from serving without the filters of this one's file, if it has not adopted them.
  *
  * @param id identifies the load balancer and its disk
  * @param machine the name of the load balancer
- * @param hashes a hash of each filter from the file or the environment; empty if the operator has removed them
- * @param stampMillis when the file or the environment last gained a restriction; 0 if never
+ * @param hashes a hash of each filter from the file or the environment that is meant for all load balancers
+ * @param stampMillis when the file or the environment last gained a kind of restriction; 0 if never
  * @param places the filters by source, including the shared configuration
  * @param proxies the trusted proxies, if there were any and a configuration file was in use
  * @param updatedMillis when anything in this record last changed

@@ -596,6 +596,11 @@ public final class Registry {
         return trial.refusal().filter(loss -> !refusedLoss.isEmpty());
     }
 
+    /** Returns whether this load balancer's configuration has lost filters for all applications by omission. */
+    public boolean hasLostOwnFilters() {
+        return checkDefaults().hasLostOwnFilters();
+    }
+
     /** Returns this load balancer's entry for the filters of all applications. */
     public FileDefaults ownDefaults() {
         plan();
@@ -632,9 +637,7 @@ public final class Registry {
         current.applications().stream()
                 .filter(application -> current.admitsLostProxy(application.name()))
                 .forEach(application -> problems.add(check.lossOfProxies(application.name())));
-        members.present()
-                .filter(known -> !known.isBackend() && !known.isSelf())
-                .forEach(known -> check.differenceFrom(known.member().name()).ifPresent(problems::add));
+
         return problems;
     }
 

@@ -50,7 +50,7 @@ class DefaultsCheckTest {
     private boolean servesWithFile(String path, String json, long time) {
         SettingsLayer settings = TestSettings.of(json);
         local = new ApplicationDefaults(
-                settings, List.of(new FilterSource(new Origin(Origin.Kind.FILE, path, time), settings)));
+                settings, List.of(new FilterSource(new Origin(Origin.Kind.FILE, path, time), settings)), List.of());
         return serves();
     }
 
@@ -255,9 +255,8 @@ class DefaultsCheckTest {
 
         assertThat(serves()).isFalse();
         assertThat(servesWithFile("a", OTHER_ALLOW, 1)).isTrue();
-        assertThat(check().differenceFrom("lb1")).isPresent();
+
         assertThat(servesWithFile("a", ALLOW, 2)).isTrue();
-        assertThat(check().differenceFrom("lb1")).isEmpty();
     }
 
     @Test
@@ -311,7 +310,6 @@ class DefaultsCheckTest {
 
         own = check().reopening(List.of(), NOW).orElseThrow().entry();
         assertThat(serves()).isTrue();
-        assertThat(check().differenceFrom("lb1")).isPresent();
     }
 
     @Test

@@ -44,6 +44,11 @@ public final class AutoBanSchema implements ConfigSection {
     }
 
     @Override
+    public boolean describesCluster() {
+        return true;
+    }
+
+    @Override
     public boolean isReloadable() {
         return true;
     }

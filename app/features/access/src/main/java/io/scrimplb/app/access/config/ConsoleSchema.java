@@ -71,12 +71,16 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<Values> CONSOLE = Key.of(
             "console",
             ObjectType.optional(DOMAIN, LOGIN, OPERATORS, VIEWERS),
-            "Serves the web console at a domain, in addition to the admin address, and defines who"
-                    + " can log in. Use the same settings on all load balancers.");
+            "Serves the web console at a domain, in addition to the admin address, and defines who" + " can log in.");
 
     @Override
     public Key<Values> key() {
         return CONSOLE;
+    }
+
+    @Override
+    public boolean describesCluster() {
+        return true;
     }
 
     @Override

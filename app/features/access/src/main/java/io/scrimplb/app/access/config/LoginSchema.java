@@ -158,12 +158,16 @@ public final class LoginSchema implements ConfigSection {
                     "logins",
                     ObjectType.optional(NAME, URL, APPLICATION, SIGN_IN, OIDC, HEADERS, COOKIES, DOMAINS)
                             .checkedBy(LoginSchema::fault)),
-            "Single sign-on services that the 'auth' filter can use to log users in. Use the same"
-                    + " settings on all load balancers.");
+            "Single sign-on services that the 'auth' filter can use to log users in.");
 
     @Override
     public Key<List<Values>> key() {
         return LOGINS;
+    }
+
+    @Override
+    public boolean describesCluster() {
+        return true;
     }
 
     @Override

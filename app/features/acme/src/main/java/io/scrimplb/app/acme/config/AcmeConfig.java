@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.config;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
 import java.net.URI;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ import java.util.Optional;
 public record AcmeConfig(
         Optional<String> email,
         Optional<URI> directory,
-        Optional<Path> authorityRoots,
+        Optional<PemTypes.Authorities> authorityRoots,
         Optional<Boolean> privateAuthority,
         Optional<ChallengeDns.Settings> dns,
         Optional<Path> dnsHook,

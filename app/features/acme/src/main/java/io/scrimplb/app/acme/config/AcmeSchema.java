@@ -17,6 +17,7 @@ import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.config.ConfigWarnings;
 import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.TlsSchema;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
@@ -33,8 +34,10 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<Boolean> TERMS = TlsSchema.ACCOUNT_TERMS;
     private static final Key<URI> DIRECTORY =
             Key.of("directory", ScalarTypes.URL, "URL of the CA's ACME directory. Default: Let's Encrypt.");
-    private static final Key<Path> CA = Key.of(
-            "ca", ScalarTypes.FILE, "PEM file with the root certificates that verify the HTTPS connection to the CA.");
+    private static final Key<PemTypes.Authorities> CA = Key.of(
+            "ca",
+            PemTypes.UNREAD_AUTHORITIES,
+            "PEM file with the root certificates that verify the HTTPS connection to the CA.");
     private static final Key<Boolean> PRIVATE = Key.of(
             "private",
             ScalarTypes.BOOLEAN,
@@ -121,6 +124,11 @@ public final class AcmeSchema implements ConfigSection {
     @Override
     public Key<Values> key() {
         return ACME;
+    }
+
+    @Override
+    public boolean describesCluster() {
+        return true;
     }
 
     @Override

@@ -1,12 +1,12 @@
 package io.scrimplb.app.acme.local;
 
-import io.scrimplb.app.acme.sealed.SealedTable;
 import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.certificates.Pem;
 import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.platform.certificates.PrivateKeys;
 import io.scrimplb.app.platform.certificates.SelfSignedCertificate;
+import io.scrimplb.app.platform.peers.SealedTable;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.P256;

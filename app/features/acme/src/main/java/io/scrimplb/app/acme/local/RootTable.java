@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.local;
 
-import io.scrimplb.app.acme.sealed.SealedTable;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.SealedTable;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IpLiteral;
 import java.io.ByteArrayInputStream;
@@ -11,6 +12,7 @@ import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URL;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -210,16 +212,19 @@ final class AcmeClient {
     }
 
     /** Returns a TLS context that trusts the given roots, or null to use the JDK's default trust store. */
-    private static @Nullable SSLContext trust(Optional<Path> roots) throws IOException {
+    private static @Nullable SSLContext trust(Optional<PemTypes.Authorities> roots) throws IOException {
         if (roots.isEmpty()) {
             return null;
         }
+        Path file = roots.get().file();
+        byte[] pem = roots.get().pem().isEmpty()
+                ? Files.readAllBytes(file)
+                : roots.get().pem().getBytes(StandardCharsets.US_ASCII);
         try {
-            return CertificateChains.trusting(CertificateFactory.getInstance("X.509")
-                    .generateCertificates(new ByteArrayInputStream(Files.readAllBytes(roots.get()))));
+            return CertificateChains.trusting(
+                    CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(pem)));
         } catch (GeneralSecurityException e) {
-            throw new IOException(
-                    "acme.ca " + roots.get() + " cannot be read as PEM certificates: " + e.getMessage(), e);
+            throw new IOException("acme.ca " + file + " cannot be read as PEM certificates: " + e.getMessage(), e);
         }
     }
 

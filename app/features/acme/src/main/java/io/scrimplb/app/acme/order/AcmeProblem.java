@@ -3,7 +3,6 @@ package io.scrimplb.app.acme.order;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of automatic certificates. */
@@ -58,13 +57,13 @@ public enum AcmeProblem implements ProblemCode {
             "{machine} cannot save automatic certificates",
             "No certificates are ordered, because {error}.",
             "Check the free space and the permissions of the state directory.")),
-    ACME_NOT_CONFIGURED_EVERYWHERE(warning(
-            "acme",
-            "{machine} cannot share automatic certificates",
-            "The automatic certificates are not sent to {members},"
-                    + " because the acme settings there are missing or different.",
-            "Give all load balancers the same acme settings. Where they are missing, "
-                    + Installation.CURRENT.flagAdvice("--acme EMAIL") + "."));
+    ACME_NOT_CONFIGURED_EVERYWHERE(
+            warning(
+                    "acme",
+                    "{machine} cannot share automatic certificates",
+                    "The automatic certificates are not sent to {members},"
+                            + " because the acme settings there are missing or different.",
+                    "Keep 'acme' in the configuration of only one load balancer, and out of local-settings. Then restart the others."));
 
     private final Definition definition;
 

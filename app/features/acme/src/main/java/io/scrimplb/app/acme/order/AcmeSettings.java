@@ -4,6 +4,7 @@ import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
@@ -36,7 +37,7 @@ import java.util.function.Supplier;
 public record AcmeSettings(
         String email,
         URI directory,
-        Optional<Path> authorityRoots,
+        Optional<PemTypes.Authorities> authorityRoots,
         boolean privateAuthority,
         Function<String, Optional<DnsSolver>> dns,
         AcmeConfig.Challenge challenge,

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.MapStorage;
 import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.SealedTable;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;

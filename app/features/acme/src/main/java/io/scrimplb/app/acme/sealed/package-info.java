@@ -1,4 +1,4 @@
-/** Replication of secrets. {@link SealedTable} encrypts the secret of each entry for the load balancer that receives it. */
+/** The secrets that an operator enters. {@link NamedSecrets} saves them, and shares them with the other load balancers. */
 @NullMarked
 package io.scrimplb.app.acme.sealed;
 

@@ -47,7 +47,7 @@ class AcmeConfigTest {
                         "\"email\": \"me@example.com\", \"agree-to-terms\": true, \"ca\": \"/ca.pem\","
                                 + " \"dns-hook\": \"/hook\", \"challenge\": \"dns-01\", \"check\": false, \"http-port\": 5002"));
 
-        assertThat(acme.authorityRoots()).contains(Path.of("/ca.pem"));
+        assertThat(acme.authorityRoots().map(roots -> roots.file())).contains(Path.of("/ca.pem"));
         assertThat(acme.dnsHook()).contains(Path.of("/hook"));
         assertThat(acme.challenge()).isEqualTo(AcmeConfig.Challenge.DNS_01);
         assertThat(acme.check()).isFalse();

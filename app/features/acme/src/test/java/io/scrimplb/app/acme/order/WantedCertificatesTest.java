@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.net.URI;
@@ -212,7 +213,7 @@ class WantedCertificatesTest {
         var acme = new AcmeConfig(
                 Optional.empty(),
                 Optional.of(URI.create("https://" + host + "/directory")),
-                Optional.of(Path.of("roots.pem")),
+                Optional.of(new PemTypes.Authorities(Path.of("roots.pem"), "")),
                 Optional.ofNullable(declared),
                 Optional.empty(),
                 Optional.empty(),

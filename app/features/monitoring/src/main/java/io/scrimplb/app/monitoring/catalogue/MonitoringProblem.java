@@ -28,11 +28,12 @@ public enum MonitoringProblem implements ProblemCode {
             "{group} has too many problems to send a separate alert for each",
             "Further problems of this kind will not get their own alerts.",
             "Run 'scrimp status' to list them.")),
-    BALANCER_WITHOUT_HTTPS(warning(
-            "load balancer",
-            "The load balancer {name} serves HTTPS sites as plain HTTP",
-            "{other} uses HTTPS, but load balancers do not share their HTTPS settings or certificate files.",
-            "Copy the 'acme' and 'certificates' settings and any certificate files to {name}, and restart it.")),
+    BALANCER_WITHOUT_HTTPS(
+            warning(
+                    "load balancer",
+                    "The load balancer {name} serves HTTPS sites as plain HTTP",
+                    "{other} uses HTTPS, but this load balancer has not taken over its settings and certificates.",
+                    "Remove 'acme' and 'certificates' from local-settings on both. If the two differed at an upgrade, the status says what to write there.")),
     BALANCER_STATUS_MISSING(warning(
                     "load balancer",
                     "{name} does not answer",

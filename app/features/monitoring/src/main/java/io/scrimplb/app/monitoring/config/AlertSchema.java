@@ -38,11 +38,16 @@ public final class AlertSchema implements ConfigSection {
                                             + " avoid alerts when your applications restart.")
                             .defaultsTo("5s")),
             "Notifies webhooks when an application loses its last endpoint, a certificate is not renewed"
-                    + " or a load balancer is lost. Use the same settings on all load balancers.");
+                    + " or a load balancer is lost.");
 
     @Override
     public Key<Values> key() {
         return ALERTS;
+    }
+
+    @Override
+    public boolean describesCluster() {
+        return true;
     }
 
     @Override

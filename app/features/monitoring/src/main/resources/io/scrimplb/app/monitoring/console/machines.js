@@ -112,8 +112,7 @@ export const Invitation = ({ command, 'docker-command': docker, expires, hosts, 
   </p>
   <p class="dim">${
     role === 'lb'
-      ? `The other machines must also be able to reach its cluster port (9999 by default).
-        Configuration files are not shared, so first copy any settings of your own, such as filters.`
+      ? `The other machines must also be able to reach its cluster port (9999 by default).`
       : 'It needs no open port itself.'
   }</p>`;
 

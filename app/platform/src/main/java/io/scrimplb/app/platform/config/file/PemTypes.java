@@ -47,6 +47,16 @@ public final class PemTypes {
     });
 
     /**
+     * The type for a CA file that is read only when it is needed, and may be a system's whole bundle. The value has either
+     * the file or, if another load balancer has sent it, the text.
+     */
+    public static final ScalarType<Authorities> UNREAD_AUTHORITIES = new ScalarType<>(
+            ScalarTypes.FILE.label(),
+            text -> text.startsWith("-----BEGIN ")
+                    ? new Authorities(Path.of(""), text)
+                    : new Authorities(ScalarTypes.FILE.parse(text), ""));
+
+    /**
      * The type for a CA file whose path comes from an untrusted user.
      *
      * <p>Every failure gives the same error message, so the user cannot learn which files exist or what they contain.

@@ -12,6 +12,7 @@ import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.ClusterSettings;
 import io.scrimplb.app.platform.config.ConfigChecks;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.ConfigWarnings;
@@ -158,6 +159,7 @@ public final class ConfigLoader {
                 config,
                 file,
                 values,
+                ClusterSettings.of(root, schema),
                 warnings,
                 Stream.concat(unread(request, file), inlined.missingPages().stream())
                         .toList(),

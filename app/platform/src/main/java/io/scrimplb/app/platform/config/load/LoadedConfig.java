@@ -8,7 +8,9 @@ import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.AdoptedSettings;
 import io.scrimplb.app.platform.config.BackendConfig;
+import io.scrimplb.app.platform.config.ClusterSettings;
 import io.scrimplb.app.platform.config.ConfigSchema;
 import io.scrimplb.app.platform.config.ScrimpConfig;
 import io.scrimplb.app.platform.config.ScrimpSchema;
@@ -30,6 +32,7 @@ import java.util.stream.Stream;
  * @param schema the schema used to parse it
  * @param file the configuration file, if any
  * @param values all effective values in schema order, with secrets masked
+ * @param clusterSettings what this configuration itself says about the cluster
  * @param warnings one-line warnings
  * @param skipped non-fatal problems: missing error pages and ignored configuration files
  * @param onlyOrchestrator whether the command is {@code scrimp orchestrator}, which opens no client ports
@@ -40,6 +43,7 @@ public record LoadedConfig(
         ScrimpConfig config,
         Optional<Path> file,
         List<EffectiveValue> values,
+        ClusterSettings clusterSettings,
         List<String> warnings,
         List<Problem> skipped,
         boolean onlyOrchestrator,
@@ -99,14 +103,17 @@ public record LoadedConfig(
                 .anyMatch(value -> value.path().equals(key) && !(value.origin() instanceof ValueOrigin.Default));
     }
 
-    /** Returns those of a load balancer's settings that the file, the environment or a flag sets, each in quotes. */
-    public List<String> setAmong(List<String> keys) {
-        return keys.stream()
-                .filter(key -> values.stream()
-                        .anyMatch(value -> EffectiveValue.isWithin(value.path(), key)
-                                && !(value.origin() instanceof ValueOrigin.Default)))
-                .map(key -> "'" + key + "'")
-                .toList();
+    /** Returns a copy that also has the settings of other load balancers. Reloading the copy drops them. */
+    public LoadedConfig with(AdoptedSettings adopted) {
+        var all = new ScrimpConfig(
+                config.role(),
+                config.cluster(),
+                config.seedSource(),
+                config.admin(),
+                adopted.addTo(config.loadBalancer()),
+                config.backend());
+        return new LoadedConfig(
+                schema, all, file, adopted.addTo(values), clusterSettings, warnings, skipped, onlyOrchestrator, source);
     }
 
     /** Returns the {@linkplain BackendConfig#applicationDirectory directory of the application files} that this process serves, if any. */
@@ -128,16 +135,25 @@ public record LoadedConfig(
      * Returns where the application is defined, or empty if it is not defined by the file, the environment or a flag.
      */
     public Optional<ValueOrigin> originOf(String application) {
-        return applicationNames()
+        return namesIn(ScrimpSchema.APPLICATIONS.name())
                 .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
                 .map(EffectiveValue::origin)
                 .findFirst();
     }
 
-    private Stream<EffectiveValue> applicationNames() {
+    /** Returns the load balancer from which a static backend was adopted, if it was. */
+    public Optional<String> authorOfStaticBackend(String application) {
+        return namesIn(ClusterSettings.STATIC_BACKENDS)
+                .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
+                .flatMap(value ->
+                        value.origin() instanceof ValueOrigin.Announced by ? Stream.of(by.member()) : Stream.empty())
+                .findFirst();
+    }
+
+    private Stream<EffectiveValue> namesIn(String list) {
         return values.stream()
                 .filter(value -> value.path().endsWith("].name")
-                        && value.path().startsWith("applications[")
+                        && value.path().startsWith(list + "[")
                         && value.path().indexOf(']') == value.path().lastIndexOf(']'));
     }
 
@@ -151,6 +167,7 @@ public record LoadedConfig(
                 change.apply(config),
                 file,
                 values,
+                clusterSettings,
                 warnings,
                 skipped,
                 onlyOrchestrator,
@@ -174,7 +191,8 @@ public record LoadedConfig(
                         started.values.stream().filter(LoadedConfig::isMemberSetting),
                         values.stream().filter(value -> !isMemberSetting(value)))
                 .toList();
-        return new LoadedConfig(schema, kept, file, effective, warnings, skipped, onlyOrchestrator, source);
+        return new LoadedConfig(
+                schema, kept, file, effective, clusterSettings, warnings, skipped, onlyOrchestrator, source);
     }
 
     private static boolean isMemberSetting(EffectiveValue value) {

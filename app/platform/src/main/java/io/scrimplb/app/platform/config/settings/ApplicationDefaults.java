@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <li>the operator's overrides for this application
  * <li>the application itself, and then its {@link ContainerDefaults}
  * <li>the operator's overrides for all applications
- * <li>the load balancer's configuration file
+ * <li>the load balancer's configuration file, and then those of the other load balancers
  * <li>the built-in default
  * </ol>
  *
@@ -42,10 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplicationDefaults {
     /** The defaults that apply when nothing is configured. */
-    public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(SettingsLayer.NONE, List.of());
-
-    /** The settings that can protect all applications. */
-    public static final List<String> ACCESS_KEYS = SettingsSchema.names(Setting.Trait.PROTECTIVE);
+    public static final ApplicationDefaults BUILT_IN =
+            new ApplicationDefaults(SettingsLayer.NONE, List.of(), List.of());
 
     /**
      * The filters for all applications that one source sets.
@@ -57,6 +55,7 @@ public final class ApplicationDefaults {
 
     private final SettingsLayer fromFile;
     private final List<FilterSource> localSources;
+    private final List<String> unsharedHashes;
     /**
      * The defaults for all applications. They come from the configuration file, with the operator's overrides applied.
      */
@@ -76,17 +75,20 @@ public final class ApplicationDefaults {
      *
      * @param written valid values for {@link SettingsSchema#DEFAULTS}
      * @param localSources see {@link #localSources}
+     * @param unsharedHashes the access filters whose keys are listed in {@code local-settings}
      */
-    public ApplicationDefaults(SettingsLayer written, List<FilterSource> localSources) {
-        this(written, localSources, SettingsDocument.NONE, Map.of());
+    public ApplicationDefaults(SettingsLayer written, List<FilterSource> localSources, List<String> unsharedHashes) {
+        this(written, localSources, unsharedHashes, SettingsDocument.NONE, Map.of());
     }
 
     private ApplicationDefaults(
             SettingsLayer fromFile,
             List<FilterSource> localSources,
+            List<String> unsharedHashes,
             SettingsDocument above,
             Map<String, SettingsDocument> overrides) {
         this.fromFile = fromFile;
+        this.unsharedHashes = List.copyOf(unsharedHashes);
         this.localSources = List.copyOf(localSources);
         this.common = above.over(fromFile);
         this.complete = above.complete();
@@ -100,7 +102,18 @@ public final class ApplicationDefaults {
                 fromFile,
                 localSources.stream()
                         .map(source -> new FilterSource(change.apply(source.origin()), source.settings()))
-                        .toList());
+                        .toList(),
+                unsharedHashes);
+    }
+
+    /** Returns the local defaults replaced by {@code all}, which also has the keys adopted from other load balancers. */
+    public ApplicationDefaults withAdopted(SettingsLayer all) {
+        return new ApplicationDefaults(all, localSources, unsharedHashes);
+    }
+
+    /** Returns the settings for all applications that the configuration files have. */
+    public SettingsLayer withoutOverrides() {
+        return fromFile;
     }
 
     /** Returns the path and the time of the configuration file, if there is one. */
@@ -119,7 +132,7 @@ public final class ApplicationDefaults {
                 documents.put(name, application.settings());
             }
         });
-        return new ApplicationDefaults(fromFile, localSources, shared.defaults(), documents);
+        return new ApplicationDefaults(fromFile, localSources, unsharedHashes, shared.defaults(), documents);
     }
 
     /** Returns the settings of an application that has no settings or overrides of its own. */
@@ -219,9 +232,26 @@ public final class ApplicationDefaults {
         return kinds;
     }
 
-    /** Returns a stable hash of each access filter that the configuration file sets for all applications. */
+    /** Returns a stable hash of each access filter that this load balancer's own configuration sets for all applications. */
     public List<String> fileAccessHashes() {
-        return fromFile.accessHashes();
+        return fromFile.withFilters(this::isOwn).accessHashes();
+    }
+
+    /** Returns those of the {@link #fileAccessHashes} that are meant for the other load balancers too. */
+    public List<String> sharedAccessHashes() {
+        return fileAccessHashes().stream()
+                .filter(hash -> !unsharedHashes.contains(hash))
+                .toList();
+    }
+
+    /** Returns the access filters for all applications that come from the files of other load balancers. */
+    public SettingsLayer adoptedAccessFilters() {
+        return fromFile.withFilters(filter -> !filter.accessHash().isEmpty() && !isOwn(filter));
+    }
+
+    private boolean isOwn(SettingsLayer.Filter filter) {
+        return localSources.stream()
+                .anyMatch(source -> source.settings().accessHashes().contains(filter.accessHash()));
     }
 
     /** Returns the configuration file, if there is one, and the environment variables that set filters. */

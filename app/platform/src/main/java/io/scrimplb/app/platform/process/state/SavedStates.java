@@ -35,6 +35,12 @@ public final class SavedStates implements AutoCloseable {
     /** The ending of the {@linkplain #withCopy second copy} of a file. */
     public static final String COPY = ".copy";
 
+    /** The file with the settings that the load balancers have in their configuration files. */
+    public static final String SETTINGS = "settings.jsonl";
+
+    /** The file that marks a load balancer which had peers before those settings were shared. */
+    public static final String SETTINGS_BEFORE_UPGRADE = "settings-before-format-5";
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(SavedStates.class);
 

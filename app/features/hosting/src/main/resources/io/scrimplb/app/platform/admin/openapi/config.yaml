@@ -208,6 +208,15 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Text"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/load-balancers/{name}/settings:
+    parameters:
+      - {$ref: "#/components/parameters/Name"}
+    delete:
+      summary: End the settings that a former load balancer had in its configuration file
+      responses:
+        "200": {$ref: "#/components/responses/DroppedSettings"}
+        "202": {$ref: "#/components/responses/DroppedSettings"}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/effective-config:
     get:
       summary: The configuration of this load balancer, and where each value comes from
@@ -406,6 +415,18 @@ components:
       description: The configuration would be invalid. The body lists one problem per line
       content:
         text/plain: {schema: {type: string}}
+    DroppedSettings:
+      description: The settings no longer apply. The status is 202 if that is not yet stored on a majority of the load balancers
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [message]
+            properties:
+              message: {type: string}
+              provisional: {type: boolean}
+              saved-on: {type: array, items: {type: string}}
+              missing: {type: object, additionalProperties: {type: string}}
     LogLevel:
       description: The lowest level that is logged
       content:

@@ -186,7 +186,7 @@ components:
               expires: {type: string, format: date-time, description: When the invitation or token expires}
               id: {type: string, description: The id of the invitation}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}
-              warnings: {type: array, items: {type: string}, description: What to copy to an invited load balancer before it joins}
+              warnings: {type: array, items: {type: string}, description: What to check before the command is run}
               revoked: {type: string, description: "The names of the revoked machines, invitations and tokens"}
               rotated: {type: boolean, description: Whether a revocation has changed the secret}
   schemas:

@@ -1,17 +1,7 @@
-package io.scrimplb.app.acme.sealed;
+package io.scrimplb.app.platform.peers;
 
 import io.scrimplb.app.platform.certificates.SealedBox;
-import io.scrimplb.app.platform.peers.Codec;
-import io.scrimplb.app.platform.peers.MapStorage;
-import io.scrimplb.app.platform.peers.PeerView;
-import io.scrimplb.app.platform.peers.Peers;
-import io.scrimplb.app.platform.peers.Question;
-import io.scrimplb.app.platform.peers.ReplicatedTable;
-import io.scrimplb.app.platform.peers.Replication;
-import io.scrimplb.app.platform.peers.Roster;
-import io.scrimplb.app.platform.peers.TableDefinition;
-import io.scrimplb.app.platform.peers.TableSnapshot;
-import io.scrimplb.app.platform.peers.TableStorage;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.Member;
 import java.security.GeneralSecurityException;
@@ -25,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +29,7 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
     }
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration GREETING_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration GREETING_INTERVAL = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(SealedTable.class);
 
     private final TableDefinition<V> definition;
@@ -48,8 +39,10 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
     private final Predicate<Member> isTrusted;
     private final ReplicatedTable<V> replicated;
     private final Question<String, String> hello;
-    private final SealedBox box = new SealedBox();
+
     private final Map<String, PublicKey> peerKeys = new HashMap<>();
+    private @Nullable SealedBox box;
+    private Worker.Scheduled greetings = Worker.Scheduled.NONE;
 
     /** @param helloTopic the topic on which public keys are exchanged. A peer may open its table on the first such message */
     public SealedTable(
@@ -71,17 +64,39 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
 
     /** @param listener runs on the worker when the entries or the result of {@link #isCaughtUp} may have changed */
     public void open(Runnable listener) {
+        open(listener, replicated::open);
+    }
+
+    /** Opens a table that decides who may see something; see {@link ReplicatedTable#open(FeatureContext, String)}. */
+    public void open(FeatureContext context, String notReadyReason, Runnable listener) {
+        open(listener, () -> replicated.open(context, notReadyReason));
+    }
+
+    private void open(Runnable listener, Runnable startReplicating) {
         storage.onChange(changed -> worker.execute(listener));
         peers.answer(hello, worker, (peer, key) -> {
             register(peer.id(), key);
-            return box.publicKey();
+            return box().publicKey();
         });
-        peers.watch(worker, view -> greetPeers());
-        worker.repeat(GREETING_INTERVAL, this::greetPeers);
+        peers.watch(worker, view -> {
+            greetings.cancel();
+            greetPeers();
+            if (!view.others().isEmpty()) {
+                greetings = worker.repeat(GREETING_INTERVAL, this::greetPeers);
+            }
+        });
         replicated.acceptOnlyFrom(isTrusted);
         replicated.onComparisonEnd(listener);
-        replicated.open();
+        startReplicating.run();
         var unused = replicated.firstCatchUp().thenRun(() -> worker.execute(listener));
+    }
+
+    /** A load balancer without peers needs no key pair. */
+    private SealedBox box() {
+        if (box == null) {
+            box = new SealedBox();
+        }
+        return box;
     }
 
     /** Asks for the public keys that are still missing. */
@@ -93,7 +108,7 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
                 peers.ask(
                         hello,
                         id,
-                        box.publicKey(),
+                        box().publicKey(),
                         TIMEOUT,
                         worker,
                         answer -> answer.ifPresent(key -> register(id, key)));
@@ -112,6 +127,11 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
     /** Returns whether the other load balancers have had the opportunity to send their entries. */
     public boolean isCaughtUp() {
         return replicated.firstCatchUp().isDone();
+    }
+
+    /** Returns whether entries of a present peer may still be missing. May be called on any thread. */
+    public boolean isFetching() {
+        return !replicated.isCaughtUp();
     }
 
     /** Returns a future for {@link #isCaughtUp}. It does not wait for a cluster to be found. May be called on any thread. */
@@ -137,7 +157,7 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
                 opened.add(
                         sender.isEmpty()
                                 ? entry
-                                : entry.withSecret(box.open(definition.key().apply(entry), entry.secret())));
+                                : entry.withSecret(box().open(definition.key().apply(entry), entry.secret())));
             } catch (GeneralSecurityException e) {
                 log.warn(
                         "another load balancer sent an entry of the table {} that cannot be decrypted",

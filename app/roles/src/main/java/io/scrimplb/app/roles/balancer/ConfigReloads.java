@@ -1,0 +1,100 @@
+package io.scrimplb.app.roles.balancer;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.cluster.ClusterAddress;
+import io.scrimplb.app.platform.config.load.ConfigurationWatch;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.load.Reload;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.io.TimeLimit;
+import io.scrimplb.proxy.transport.port.ListenAddress;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Reloads a load balancer's configuration file, and refuses one that would stop it from serving. Thread-safe. */
+final class ConfigReloads implements Feature {
+    /** Timeout for the proxy to apply a reloaded configuration. */
+    private static final Duration RELOAD_LIMIT = Duration.ofSeconds(10);
+
+    private final ConfigurationWatch watch;
+    private final ActiveConfig config;
+    private final ListenDefaults listen;
+    private final ControlLoop control;
+
+    ConfigReloads(ConfigurationWatch watch, ActiveConfig config, ListenDefaults listen, ControlLoop control) {
+        this.watch = watch;
+        this.config = config;
+        this.listen = listen;
+        this.control = control;
+    }
+
+    @Override
+    public void open(FeatureContext context) throws StartException {
+        context.addProblems(watch::problems);
+        watch.open();
+        context.addCheck(watch::check);
+    }
+
+    /**
+     * Reloads the configuration file, and waits up to {@link #RELOAD_LIMIT} until the proxy uses it.
+     *
+     * @param open the sockets on which the proxy listens
+     * @param others called with the new configuration if it is valid
+     */
+    synchronized Reload reload(Set<ListenAddress> open, Consumer<LoadedConfig> others) {
+        Reload result = watch.reload(fresh -> unusableAddress(fresh, open).or(() -> lostDefaults(fresh)), fresh -> {
+            config.use(fresh);
+            others.accept(fresh);
+        });
+        List<String> errors = new ArrayList<>(result.errors());
+        if (result.applied()) {
+            whyNotApplied().ifPresent(errors::add);
+        }
+        return new Reload(result.applied(), errors, result.needRestart(), result.changed());
+    }
+
+    private Optional<Problem> unusableAddress(LoadedConfig fresh, Set<ListenAddress> open) {
+        List<InetAddress> before = config.listenAddresses().orElse(listen.address());
+        Optional<Problem> forClients = listen.open()
+                ? new ListenAddresses(fresh.config().loadBalancer()).obstacleToChange(listen.address(), before, open)
+                : Optional.empty();
+        return forClients.or(
+                () -> ClusterAddress.obstacleToChange(watch.started().config(), fresh.config())
+                        .map(error -> RoutingProblem.CLUSTER_ADDRESS_UNUSABLE.of(arg("error", error))));
+    }
+
+    /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */
+    private Optional<Problem> lostDefaults(LoadedConfig fresh) {
+        var loss = new CompletableFuture<Optional<Problem>>();
+        var unused = control.change(registry -> {
+            loss.complete(registry.lossWith(fresh.config().loadBalancer().defaults()));
+            return false;
+        });
+        return TimeLimit.awaitOrElse(loss, RELOAD_LIMIT, Optional.empty());
+    }
+
+    private Optional<String> whyNotApplied() {
+        // The file's own applications take another way, as an announcement.
+        CompletableFuture<Optional<String>> outcome = config.applied()
+                .thenCompose(done -> control.change(registry -> false))
+                .handle((done, failure) -> Optional.ofNullable(failure)
+                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"));
+        return TimeLimit.awaitOrElse(
+                outcome,
+                RELOAD_LIMIT,
+                Optional.of("the routes, which were not updated within " + RELOAD_LIMIT.toSeconds()
+                        + " s; check the log and 'scrimp status'"));
+    }
+}
