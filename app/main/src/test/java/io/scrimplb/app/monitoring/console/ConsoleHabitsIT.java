@@ -97,6 +97,18 @@ class ConsoleHabitsIT {
     }
 
     @Test
+    void theWaitForAMachineEndsWithItsInvitation() {
+        go("machines");
+        browser.press("Add a machine");
+        browser.run("const now = window.realNow = Date.now; Date.now = () => now() + 2 * 3600e3");
+
+        browser.press("Show the command");
+
+        browser.awaitText("#add-machine", "The invitation has expired");
+        browser.run("Date.now = window.realNow");
+    }
+
+    @Test
     void unsavedYamlIsLostOnlyAfterAQuestion() {
         go("apps/blog");
         browser.press("Edit YAML");

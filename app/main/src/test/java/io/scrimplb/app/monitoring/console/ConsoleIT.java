@@ -478,7 +478,8 @@ class ConsoleIT {
         go("/machines");
         browser.awaitText("#machines", "blog");
         browser.press("Drain");
-        browser.awaitText("dialog", "answers 503");
+        browser.awaitText("dialog", "will go down");
+        assertThat(browser.text("dialog .caution")).contains("blog.test");
         browser.press("Take out of service");
         browser.awaitText("#machines", "out of service, safe to stop");
 

@@ -131,7 +131,7 @@ export function weigh(application, endpoint) {
  *
  * @type {(one: Api.Machine, other: Api.Machine) => boolean}
  */
-const areNamesakes = (one, other) =>
+export const areNamesakes = (one, other) =>
   one.host === other.host &&
   Boolean(one.member && other.member) &&
   one['ip-address'] !== other['ip-address'] &&
