@@ -127,6 +127,11 @@ public final class ApplicationFiles implements ApplicationSource {
         log.info("moved {} to {}", file.path(), target.path());
     }
 
+    /** Returns the directory, which may not exist yet, or empty if the process has none. */
+    public Optional<ApplicationDirectory> directory() {
+        return source.map(DirectoryApplications::directory);
+    }
+
     /** See {@link ApplicationDirectory#find}. */
     public Optional<ApplicationFile> find(String name) {
         return source.flatMap(files -> files.directory().find(name));
@@ -183,16 +188,15 @@ public final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Saves a file and rereads its directory. When this method returns, the process is using the application's new
-     * definition.
+     * Saves files and rereads their directory. When this method returns, the process is using the new definitions of the
+     * named applications.
      */
-    public synchronized void save(ApplicationFile file, String application) throws IOException {
+    public synchronized void save(List<ApplicationFile> edited, List<String> applications) throws IOException {
         DirectoryApplications files = open();
         if (Files.notExists(files.directory().path())) {
             Files.createDirectories(files.directory().path());
         }
-        file.save();
-        files.changed(application);
+        files.save(edited, applications);
     }
 
     /** See {@link DirectoryApplications#addEnding}. */

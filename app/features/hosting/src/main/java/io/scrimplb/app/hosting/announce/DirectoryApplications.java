@@ -9,8 +9,10 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.application.ApplicationDirectoryWatcher;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -94,13 +96,13 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     /**
-     * Rescans the directory after an edit to an application's file. If the application was deleted, it is removed
-     * without the usual grace period.
+     * Saves files after {@link #start}, and rescans the directory. Those of the named applications that were deleted are
+     * removed without the usual grace period.
      */
-    void changed(String application) {
-        watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);
+    void save(List<ApplicationFile> edited, List<String> applications) throws IOException {
+        watcher.orElseThrow().save(edited);
         synchronized (this) {
-            if (vanished.remove(application) != null) {
+            if (vanished.keySet().removeAll(applications)) {
                 handOver(consumer);
             }
         }

@@ -6,6 +6,7 @@ import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.EditedDefinitions;
@@ -92,6 +93,7 @@ public final class Editor {
             if (edit.scrutiny() != Scrutiny.VALID) {
                 files.check(file);
             }
+            files.checkExposure(file);
         }
         if (plans && documents.isPresent()) {
             documents.get().validate(edit.documents());
@@ -173,8 +175,8 @@ public final class Editor {
         Optional<Placement> served;
         try {
             notes.addAll(directories.isEmpty() ? List.of() : files.allow(directories));
-            for (PlaceEdit place : order) {
-                Optional<SaveResult> result = write(place, writer);
+            for (List<PlaceEdit> step : inSteps(order)) {
+                Optional<SaveResult> result = write(step, writer);
                 saved = result.isPresent() ? result : saved;
             }
             served = edit.scrutiny() == Scrutiny.SERVED ? awaitServed(edit, verdict, notes) : Optional.empty();
@@ -218,7 +220,8 @@ public final class Editor {
 
     /**
      * New protection comes before the definitions that need it, and protection is removed only after them. A definition
-     * that moves is written before it is deleted, so that a crash cannot lose it.
+     * that moves is written before it is deleted, so that a crash cannot lose it. A protected definition comes before
+     * an open one, which might otherwise serve its path.
      */
     private List<PlaceEdit> inSafeOrder(ChangeSet edit) {
         List<PlaceEdit> places = new ArrayList<>(edit.files());
@@ -231,19 +234,45 @@ public final class Editor {
 
     private int rankOf(PlaceEdit place) {
         if (place instanceof DocumentEdit settings && !settings.isDefinition()) {
-            return documents.orElseThrow().rules().removesProtection(settings) ? 3 : 0;
+            return documents.orElseThrow().rules().removesProtection(settings) ? 4 : 0;
         }
         boolean removes = place instanceof FileEdit file
                 ? !file.removed().isEmpty()
                 : place.textAfter().isEmpty();
-        return removes ? 2 : 1;
+        if (removes) {
+            return 3;
+        }
+        return mayProtect(place) ? 1 : 2;
     }
 
-    private Optional<SaveResult> write(PlaceEdit place, Author author) throws RefusedException, StoreException {
-        if (place instanceof DocumentEdit document) {
+    private static boolean mayProtect(PlaceEdit definition) {
+        return definition instanceof FileEdit file
+                ? file.after().applications().stream()
+                        .anyMatch(application ->
+                                !application.options().settings().accessHashes().isEmpty())
+                : Consent.KEYS.stream()
+                        .anyMatch(DocumentContent.read(definition.textAfter().orElseThrow())::has);
+    }
+
+    /** Joins the files that follow each other into one step, so that their directory is read only once. */
+    private static List<List<PlaceEdit>> inSteps(List<PlaceEdit> places) {
+        List<List<PlaceEdit>> steps = new ArrayList<>();
+        boolean followsFile = false;
+        for (PlaceEdit place : places) {
+            if (!followsFile || !(place instanceof FileEdit)) {
+                steps.add(new ArrayList<>());
+            }
+            steps.get(steps.size() - 1).add(place);
+            followsFile = place instanceof FileEdit;
+        }
+        return steps;
+    }
+
+    private Optional<SaveResult> write(List<PlaceEdit> step, Author author) throws RefusedException, StoreException {
+        if (step.get(0) instanceof DocumentEdit document) {
             return Optional.of(documents.orElseThrow().write(document, author));
         }
-        files.write((FileEdit) place);
+        files.write(step.stream().map(FileEdit.class::cast).toList());
         return Optional.empty();
     }
 
@@ -312,9 +341,9 @@ public final class Editor {
 
     /** Stops at the first failure, because the earlier writes may protect what is left of the later ones. */
     private void takeBack(UndoRecord record, Author author) throws RefusedException, StoreException {
-        for (PlaceEdit place : reversalOf(record).ofWritten()) {
+        for (List<PlaceEdit> step : inSteps(reversalOf(record).ofWritten())) {
             try {
-                var unused = write(place, author);
+                var unused = write(step, author);
             } catch (StoreException e) {
                 // A disk that refuses this write has refused the one that it takes back, too.
                 if (e.kind() != StoreException.Kind.UNSAVED) {

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 /**
  * An unsaved change to an application file.
  *
- * @param name the application name given by the user. The file may also define other applications
+ * @param name the application name given by the user. The file may also define other applications. If the name
+ *     is empty, the change is about all of them
  * @param before the current file, which is empty for a new application
  * @param after the file to write
  * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
@@ -73,14 +74,20 @@ public record FileEdit(
                 .toList();
     }
 
-    Ending ending() {
-        List<Application> former = before.endpoints(name);
-        List<Application> next = after.endpoints(name);
+    /** Returns the protection of one application that the change ends. */
+    Ending endingOf(String application) {
+        List<Application> former = before.endpoints(application);
+        List<Application> next = after.endpoints(application);
         long millis = former.stream()
                 .mapToLong(old -> old.origin().timeMillis())
                 .reduce(System.currentTimeMillis(), Math::max);
         // Removing an application ends nothing.
-        return (next.isEmpty() ? Consent.NONE : consent).toEnding(settingsOf(former), settingsOf(next), millis);
+        boolean hasConsent = !next.isEmpty() && isAbout(application);
+        return (hasConsent ? consent : Consent.NONE).toEnding(settingsOf(former), settingsOf(next), millis);
+    }
+
+    private boolean isAbout(String application) {
+        return name.isEmpty() || name.equals(application);
     }
 
     private static SettingsLayer settingsOf(List<Application> endpoints) {
@@ -95,14 +102,17 @@ public record FileEdit(
     }
 
     private Application withEnding(Application application) {
-        return application.name().equals(name) ? application.withEnding(ending()) : application;
+        return isAbout(application.name()) ? application.withEnding(endingOf(application.name())) : application;
     }
 
     /** Returns the applications that either version of the file defines, beginning with the named one. */
     public List<String> names() {
         Stream<String> defined = Stream.concat(before.applications().stream(), after.applications().stream())
                 .map(Application::name);
-        return Stream.concat(Stream.of(name), defined).distinct().toList();
+        return Stream.concat(Stream.of(name), defined)
+                .filter(each -> !each.isEmpty())
+                .distinct()
+                .toList();
     }
 
     /** Returns the first endpoint of each new or modified application. */

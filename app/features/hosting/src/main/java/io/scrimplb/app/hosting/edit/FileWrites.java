@@ -86,10 +86,24 @@ public final class FileWrites {
         }
     }
 
-    private Optional<String> fault(LocalTarget target) {
-        Path path = target instanceof LocalTarget.Directory directory
+    /** Refuses a new target that would expose the state directory, even if the target does not exist yet. */
+    void checkExposure(FileEdit change) throws RefusedException {
+        for (LocalTarget target : change.newLocalTargets()) {
+            Optional<String> exposure = exposure(pathOf(target));
+            if (exposure.isPresent()) {
+                throw new RefusedException(exposure.get());
+            }
+        }
+    }
+
+    private static Path pathOf(LocalTarget target) {
+        return target instanceof LocalTarget.Directory directory
                 ? directory.dir()
                 : ((LocalTarget.UnixSocket) target).path();
+    }
+
+    private static Optional<String> fault(LocalTarget target) {
+        Path path = pathOf(target);
         boolean usable = Files.isDirectory(path)
                 ? Files.isExecutable(path)
                 : Files.isRegularFile(path) && Files.isReadable(path);
@@ -100,7 +114,7 @@ public final class FileWrites {
                                     + " such as to /srv"
                             : Installation.CURRENT.directoryAdvice(path)));
         }
-        return exposure(path);
+        return Optional.empty();
     }
 
     /**
@@ -132,22 +146,40 @@ public final class FileWrites {
         files.disallow(paths);
     }
 
-    /** When this returns, the process announces the new definitions. */
-    void write(FileEdit change) throws RefusedException {
-        // An ending leaves a filter alone for as long as the file has it.
-        if (!change.ending().isEmpty()) {
-            files.addEnding(change.name(), change.ending());
+    /** When this returns, the process announces the new definitions. They all take effect at the same moment. */
+    void write(List<FileEdit> edits) throws RefusedException {
+        for (FileEdit change : edits) {
+            // An ending leaves a filter alone for as long as the file has it.
+            change.names().stream()
+                    .filter(name -> !change.endingOf(name).isEmpty())
+                    .forEach(name -> files.addEnding(name, change.endingOf(name)));
         }
-        if (!change.changesText()) {
+        List<FileEdit> changes = edits.stream().filter(FileEdit::changesText).toList();
+        if (changes.isEmpty()) {
             return;
         }
-        listener.accept(change.before().applications(), change.after().applications());
+        List<Application> before = changes.stream()
+                .flatMap(change -> change.before().applications().stream())
+                .toList();
+        List<Application> after = changes.stream()
+                .flatMap(change -> change.after().applications().stream())
+                .toList();
+        listener.accept(before, after);
         try {
-            files.save(change.after(), change.name());
+            files.save(
+                    changes.stream().map(FileEdit::after).toList(),
+                    changes.stream().flatMap(change -> change.names().stream()).toList());
         } catch (IOException e) {
-            listener.accept(change.after().applications(), change.before().applications());
+            listener.accept(after, before);
+            FileEdit failed = changes.stream()
+                    .filter(change -> !change.after()
+                            .reread()
+                            .text()
+                            .equals(change.after().text()))
+                    .findFirst()
+                    .orElse(changes.get(0));
             throw new RefusedException("the running process cannot change "
-                    + change.after().path() + " (" + IoErrorText.text(e) + "); change the file yourself");
+                    + failed.after().path() + " (" + IoErrorText.text(e) + "); change the file yourself");
         }
     }
 

@@ -84,12 +84,17 @@ public final class Inquiries implements MembershipEvents {
             isOutdated |= !ask(Inquiry.Question.REWRITING, rewritten).notes().isEmpty();
         }
         List<Verdict.Tried> tried = new ArrayList<>();
+        List<String> obstacles = new ArrayList<>();
         for (Application changed : plans ? files.changed() : List.<Application>of()) {
-            Placement answer = ask(Inquiry.Question.ADDING, changed);
-            tried.add(new Verdict.Tried(
-                    changed, answer.newGuards(), !answer.notes().isEmpty()));
+            try {
+                Placement answer = ask(Inquiry.Question.ADDING, changed);
+                tried.add(new Verdict.Tried(
+                        changed, answer.newGuards(), !answer.notes().isEmpty()));
+            } catch (RefusedException e) {
+                obstacles.add(String.valueOf(e.getMessage()));
+            }
         }
-        return new Verdict(Optional.empty(), List.of(), List.of(), List.of(), isOutdated, tried);
+        return new Verdict(Optional.empty(), obstacles, List.of(), List.of(), isOutdated, tried);
     }
 
     /** Ends the guards that a definition has created before it was taken back. */

@@ -1,7 +1,6 @@
 package io.scrimplb.app.hosting.edit;
 
 import io.scrimplb.app.hosting.edit.ChangeSet.Scrutiny;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.store.Configuration;
@@ -10,7 +9,6 @@ import io.scrimplb.app.platform.store.PlaceEdit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The edits that return the places of an {@link UndoRecord} to their former text, and end the protection that they have gained. */
 final class Reversal {
@@ -43,13 +41,7 @@ final class Reversal {
     /** Unlike an ordinary edit, this one may remove applications, and does not extend {@code allowed-dirs}. */
     private FileEdit returnOf(ApplicationFile present, Optional<String> text) {
         ApplicationFile former = text.map(present::withText).orElseGet(present::deleted);
-        String name = application.isEmpty()
-                ? Stream.concat(present.applications().stream(), former.applications().stream())
-                        .map(Application::name)
-                        .findFirst()
-                        .orElse("")
-                : application;
-        return new FileEdit(name, present, former, false).with(Consent.REMOVED);
+        return new FileEdit(application, present, former, false).with(Consent.REMOVED);
     }
 
     /** Returns the edits for the places that have been written, in the order in which to take them back. */

@@ -12,6 +12,7 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -120,6 +121,14 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
             consumer.accept(reading);
         }
         last = reading;
+    }
+
+    /** Saves files and scans the directory. No scan comes between them, so the consumer gets them all at once. */
+    public synchronized void save(List<ApplicationFile> files) throws IOException {
+        for (ApplicationFile file : files) {
+            file.save();
+        }
+        scanNow();
     }
 
     private void await() throws InterruptedException {
