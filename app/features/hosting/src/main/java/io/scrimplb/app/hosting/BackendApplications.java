@@ -3,8 +3,10 @@ package io.scrimplb.app.hosting;
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.announce.HostedApplications;
 import io.scrimplb.app.hosting.api.ApplicationResources;
+import io.scrimplb.app.hosting.api.ExportResources;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.edit.Editing;
+import io.scrimplb.app.hosting.export.ConfigExport;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
@@ -65,6 +67,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
         context.addListener(editing.inquiries());
         context.addResources(ApplicationResources.of(hosted, editing, () -> ApplicationDefaults.BUILT_IN));
+        var export = ConfigExport.ofBackend(hosted.applicationFiles().directory());
+        context.addResources(new ExportResources(export, editing.editor(), () -> true).resources());
     }
 
     @Override

@@ -2,10 +2,12 @@ package io.scrimplb.app.hosting;
 
 import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.api.ConfigResources;
+import io.scrimplb.app.hosting.api.ExportResources;
 import io.scrimplb.app.hosting.edit.BalancerView;
 import io.scrimplb.app.hosting.edit.Editing;
 import io.scrimplb.app.hosting.edit.SharedDocuments;
 import io.scrimplb.app.hosting.edit.UndoRecords;
+import io.scrimplb.app.hosting.export.ConfigExport;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
@@ -52,6 +54,9 @@ final class BalancerEditing implements Feature {
         context.addListener(editing.inquiries());
         context.addResources(ApplicationResources.of(own.hosted(), editing, view.defaults()));
         context.addResources(new ConfigResources(documents, editing.editor(), balancer.roster()).resources());
+        var export = ConfigExport.of(balancer, own.hosted().applicationFiles().directory());
+        context.addResources(
+                context.afterCatchUp(new ExportResources(export, editing.editor(), context::isCaughtUp).resources()));
         if (records.hasUnfinished()) {
             recovery = () -> {
                 var unused = Worker.runOnce("edit-recovery", editing.editor()::recover);

@@ -7,6 +7,7 @@ import io.scrimplb.app.hosting.cli.ConfirmCommand;
 import io.scrimplb.app.hosting.cli.DefinitionCommands;
 import io.scrimplb.app.hosting.cli.DeployCommand;
 import io.scrimplb.app.hosting.cli.DrainCommand;
+import io.scrimplb.app.hosting.cli.ExportCommands;
 import io.scrimplb.app.hosting.cli.MaintenanceCommand;
 import io.scrimplb.app.hosting.cli.RemoveUserCommand;
 import io.scrimplb.app.hosting.cli.ReopenCommand;
@@ -42,7 +43,9 @@ public final class HostingModule implements FeatureModule {
                 "confirm",
                 "reload",
                 "deploy",
-                "drain");
+                "drain",
+                "config export",
+                "config apply");
     }
 
     @Override
@@ -60,6 +63,8 @@ public final class HostingModule implements FeatureModule {
             case "reload" -> new ApplicationCommands(context).reload();
             case "deploy" -> new DeployCommand(context).spec();
             case "drain" -> new DrainCommand(context).spec();
+            case "config export" -> new ExportCommands(context).export();
+            case "config apply" -> new ExportCommands(context).apply();
 
             default -> FeatureModule.super.command(name, context);
         };

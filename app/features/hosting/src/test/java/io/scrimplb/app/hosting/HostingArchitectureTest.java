@@ -18,6 +18,7 @@ final class HostingArchitectureTest {
                         "deploy",
                         "announce",
                         "edit",
+                        "export",
                         "api",
                         "cli",
                         "")

@@ -44,6 +44,14 @@ public record CommandContext(
         }
     }
 
+    /**
+     * Says that a command has saved something that the user's files, and so their copy in git, do not have. This goes to
+     * standard error even without a terminal, so that a script's log has it too.
+     */
+    public void noteSavedOutsideFiles() {
+        err.println("note: this is saved outside your own files; to keep it in git, run 'scrimp config export'");
+    }
+
     /** Asks the user a question. Returns true only if there is a terminal and the answer is "y" or "yes". */
     public boolean confirms(String question) throws IOException {
         if (!interactive.getAsBoolean()) {

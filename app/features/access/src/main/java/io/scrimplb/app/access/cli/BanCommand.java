@@ -121,6 +121,9 @@ public final class BanCommand {
                 .println((undo ? "Unbanned " : "Banned ") + (all.size() == 1 ? all.get(0) : all.size() + " addresses")
                         + length.map(time -> " for " + time).orElse("") + ": "
                         + worst.message());
+        if (length.isEmpty()) {
+            context.noteSavedOutsideFiles();
+        }
     }
 
     /** Sends one batch of addresses, starting at index {@code from}. */

@@ -154,6 +154,13 @@ public final class ApplicationCommands {
         if (added.urls().isEmpty()) {
             settings(process, name).ifPresent(now -> printAccessNotes(name, now, changes));
         }
+        noteIfOutsideFiles(added);
+    }
+
+    private void noteIfOutsideFiles(Added added) {
+        if (added.shared() || ExportCommands.isOutsideFiles(added.definedIn())) {
+            context.noteSavedOutsideFiles();
+        }
     }
 
     /** Options that protect fewer paths than the definition does add to its protection, and so do not start from its lists. */
@@ -231,7 +238,9 @@ public final class ApplicationCommands {
                 AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
                     draft.discard();
-                    printSaved(process, name, ProcessApi.bind(reply.json(), Added.class));
+                    Added added = ProcessApi.bind(reply.json(), Added.class);
+                    printSaved(process, name, added);
+                    noteIfOutsideFiles(added);
                     return ExitCode.OK;
                 }
                 if (reply.status() != INVALID) {
@@ -346,7 +355,12 @@ public final class ApplicationCommands {
             List<String> elsewhere = new ArrayList<>();
             String refused = name + " was not removed: ";
             ProcessSearch search = search(context, flags);
+            boolean wasOutsideFiles = false;
             for (AdminClient process : search.all()) {
+                AdminClient.Reply defined = send(process, "GET", target, "");
+                wasOutsideFiles |= defined.ok()
+                        && ExportCommands.isOutsideFiles(ProcessApi.bind(defined.json(), Definition.class)
+                                .definedIn());
                 AdminClient.Reply reply = send(process, "DELETE", target, "");
                 if (reply.status() == CONFLICT && !removed.isEmpty()) {
                     elsewhere.add(reply.text());
@@ -363,6 +377,9 @@ public final class ApplicationCommands {
             context.out().println("removed " + name);
             removed.forEach(answer -> printNotes(answer.notes()));
             elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
+            if (wasOutsideFiles) {
+                context.noteSavedOutsideFiles();
+            }
             return ExitCode.OK;
         });
     }

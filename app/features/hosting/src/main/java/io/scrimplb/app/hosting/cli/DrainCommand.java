@@ -111,6 +111,7 @@ public final class DrainCommand {
             String member = backend.get().orElseGet(() -> onlyBackend(loadBalancer, name.orElseThrow()));
             OperatorDrain drain = new OperatorDrain(loadBalancer, context.out(), member, name);
             drain.apply(undoing);
+            context.noteSavedOutsideFiles();
             if (waiting) {
                 drain.await(loaded.config().loadBalancer().timeouts().drain(), withStreams);
             }

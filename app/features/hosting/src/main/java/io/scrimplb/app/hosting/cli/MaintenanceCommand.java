@@ -67,6 +67,7 @@ public final class MaintenanceCommand {
             }
             balancer.patch(document, patch);
             context.out().println(name + (on ? " is closed for maintenance" : " is open again"));
+            context.noteSavedOutsideFiles();
             return ExitCode.OK;
         });
     }

@@ -73,6 +73,9 @@ public final class RemoveUserCommand {
 
     private void report(String user, UserRemoval.Result result, List<String> remaining) {
         result.changed().forEach(place -> context.out().println("removed " + user + " from " + place));
+        if (result.changed().stream().anyMatch(ExportCommands::isOutsideFiles)) {
+            context.noteSavedOutsideFiles();
+        }
         if (result.changed().isEmpty() && result.stillNamed().isEmpty()) {
             context.out().println("no application names " + user);
         }

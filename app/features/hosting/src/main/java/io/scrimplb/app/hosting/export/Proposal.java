@@ -1,0 +1,61 @@
+package io.scrimplb.app.hosting.export;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.hosting.edit.FileEdit;
+import io.scrimplb.app.platform.store.DocumentEdit;
+import io.scrimplb.app.roles.balancer.ExportedTable;
+import io.scrimplb.io.Sha256;
+import io.scrimplb.io.UntrustedText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Collects what applying a file would write, and what the operator is told about that. Not thread-safe. */
+final class Proposal {
+    /** The entries of a table that change, with their values on both sides. */
+    record TableEdit(
+            ExportedTable table, Map<String, Optional<JsonNode>> before, Map<String, Optional<JsonNode>> after) {}
+
+    final List<FileEdit> files = new ArrayList<>();
+    final List<DocumentEdit> documents = new ArrayList<>();
+    final List<TableEdit> tables = new ArrayList<>();
+
+    private final List<String> difference = new ArrayList<>();
+    private final List<String> risks = new ArrayList<>();
+    private String hashOfChanges = "";
+
+    /**
+     * Records that an entry is added, changed or removed. A removal is a risk, because the file may just be out of date.
+     *
+     * @param entry its section and name, such as {@code applications/blog}
+     * @param details the lines to show below the name
+     */
+    void addChange(String entry, Optional<?> before, Optional<?> after, List<String> details) {
+        String shown = UntrustedText.printable(entry);
+        difference.add((before.isEmpty() ? "add " : after.isEmpty() ? "remove " : "change ") + shown);
+        details.forEach(line -> difference.add("    " + line));
+        if (after.isEmpty()) {
+            risks.add(shown + " is removed, because the file lacks it");
+        }
+        hashOfChanges = Sha256.hex(String.join("\0", hashOfChanges, entry, before.toString(), after.toString()));
+    }
+
+    /** Records something that happens only if the operator agrees. */
+    void addRisk(String sentence) {
+        risks.add(sentence);
+    }
+
+    List<String> difference() {
+        return List.copyOf(difference);
+    }
+
+    List<String> risks() {
+        return List.copyOf(risks);
+    }
+
+    /** Returns a value that is equal for two proposals only if they make the same changes, with the same risks. */
+    String revision() {
+        return Sha256.hex(hashOfChanges + risks);
+    }
+}
