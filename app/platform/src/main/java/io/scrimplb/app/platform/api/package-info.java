@@ -1,5 +1,5 @@
 /**
- * Admin API resources for managing the shared configuration, credentials and the process. Also contains reply types
+ * Admin API resources for managing credentials and the process. Also contains reply types
  * common to all resources.
  */
 @NullMarked
