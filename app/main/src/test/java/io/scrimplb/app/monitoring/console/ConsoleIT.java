@@ -328,6 +328,9 @@ class ConsoleIT {
         browser.type("[name=domains]", "www.test");
 
         browser.press("Add application");
+        browser.awaitText("dialog", "www already serves");
+        assertThat(served("www")).startsWith("HTTP/1.1 200");
+        browser.press("Redirect it");
         Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
 
         browser.press("Remove\u2026");

@@ -588,6 +588,25 @@ class ManagingSitesIT {
     }
 
     @Test
+    void editTurnsASiteIntoARedirectAndBack() throws Exception {
+        machine.send(
+                "POST",
+                "local-applications",
+                "{\"application\": \"turned=%d,turned.test\"}".formatted(machine.application()));
+        go("apps/turned/edit");
+        browser.click("[name=place][value=redirect]");
+        browser.type("[name=location]", "https://example.org");
+        browser.press("Save");
+        awaitStatus("turned", 308);
+        browser.awaitText("#notice", "were saved");
+
+        go("apps/turned/edit");
+        browser.click("[name=place][value=local]");
+        browser.press("Save");
+        awaitStatus("turned", 200);
+    }
+
+    @Test
     void aRedirectThatReplacesAnApplicationIsShownAndCanBeEmptied() throws Exception {
         machine.add("moved");
         machine.send("PATCH", "config/static-backends/moved", "{\"redirect\": \"https://example.org\"}");

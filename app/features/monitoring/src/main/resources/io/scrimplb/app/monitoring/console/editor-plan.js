@@ -94,6 +94,13 @@ export const needsTarget = (values, start) =>
   Boolean(start.values.target) || !start.saved || values.place !== start.values.place;
 
 /**
+ * Whether something is left to serve without the redirect.
+ *
+ * @param {Start} start
+ */
+export const hasApplication = start => Boolean(start.values.target) || start.place === 'elsewhere';
+
+/**
  * As with labels, a container must not get the requests for all unknown hosts by accident.
  *
  * @param {Values} values
@@ -116,7 +123,7 @@ export function missing(values, start, wantsHttps) {
       : !values.name && (takesWholePort(values) || values.domains ? 'a name' : 'a domain'),
     values.place === 'container' && !values.container.trim() && 'the container',
     values.place === 'redirect'
-      ? !values.location.trim() && 'the redirect target'
+      ? !values.location.trim() && !hasApplication(start) && 'the redirect target'
       : values.place !== 'elsewhere' &&
         !values.target.trim() &&
         (needsTarget(values, start) || values.machine !== start.values.machine) &&
@@ -162,7 +169,7 @@ function keysOf(fields, start, hashOf) {
   const keepsTarget = fields.place === 'redirect' && start.place;
   const served = keepsTarget ? { ...fields, place: keepsTarget, target, container, protocol } : fields;
   const { port, files, address, ...route } = isRemote(fields) ? {} : routeOf(served);
-  const redirect = fields.place === 'redirect' ? fields.location.trim() : undefined;
+  const redirect = (fields.place === 'redirect' && fields.location.trim()) || undefined;
   return { ...route, redirect, ...settingsOf(served, start.saved?.settings ?? {}, hashOf) };
 }
 

@@ -2,7 +2,7 @@
 import { read, withQuery } from './api.js';
 import { ContainerNote, ContainerPicker } from './containers.js';
 import { beforeMove, isMove } from './editor-move.js';
-import { needsDomain, needsTarget } from './editor-plan.js';
+import { hasApplication, needsDomain, needsTarget } from './editor-plan.js';
 import { PROTOCOLS, Routes, Target } from './facts.js';
 import { list, words, yaml } from './format.js';
 import { whyNoInvitation } from './machines.js';
@@ -228,10 +228,14 @@ function useDnsWarning(domains) {
 }
 
 /** @param {SectionProps} props */
-const Redirect = ({ field, start }) => html`
-  <${Field} label="Redirect to" placeholder="https://example.com" required ...${field('location')}
-    hint="The redirect is permanent. It keeps the path and query, unless this address has a path.
-      ${start.saved && !start.values.location ? 'The application gets no requests until you switch back.' : ''}" />`;
+function Redirect({ field, start }) {
+  const hint = hasApplication(start)
+    ? 'All visitors are redirected. Empty this field to serve the application again.'
+    : 'The redirect is permanent. It keeps the path and query, unless this address has a path.';
+  return html`
+    <${Field} label="Redirect to" placeholder="https://example.com" required=${!hasApplication(start)} hint=${hint}
+      ...${field('location')} />`;
+}
 
 /** @param {SectionProps} props */
 export function RouteFields(props) {
