@@ -41,6 +41,7 @@ import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.DocumentEndings;
 import io.scrimplb.app.routing.FileDefaultsTable;
+import io.scrimplb.app.routing.GuardInquiries;
 import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.LocalAddresses;
 import io.scrimplb.app.routing.PlacementAnswers;
@@ -321,11 +322,8 @@ public final class BalancerCore {
         config.rules().onEnding(new DocumentEndings(control, guards, defaults)::end);
         var answers = new PlacementAnswers(
                 control,
-                guards,
-                defaults,
-                () -> new OverrideCleaner(store(), config.rules()),
-                losses,
-                firstCatchUp,
+                new GuardInquiries(
+                        guards, defaults, () -> new OverrideCleaner(store(), config.rules()), losses, firstCatchUp),
                 (member, placement) -> cluster.joined().answer(member, placement));
         var rollouts = new RolloutService(
                 control,

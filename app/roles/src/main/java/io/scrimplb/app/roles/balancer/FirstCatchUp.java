@@ -13,7 +13,7 @@ import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.platform.process.state.StateDirectory;
-import io.scrimplb.app.routing.PlacementAnswers;
+import io.scrimplb.app.routing.GuardInquiries;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
@@ -35,7 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
  * themselves. Thread-safe.
  */
-final class FirstCatchUp implements Feature, PlacementAnswers.Damage {
+final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     private static final String MARKER = "not-caught-up";
     private static final String DAMAGE_MARKER = "guards-damaged";

@@ -14,7 +14,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
-import io.scrimplb.app.routing.PlacementAnswers;
+import io.scrimplb.app.routing.GuardInquiries;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Entry;
 import io.scrimplb.app.routing.loss.EnforcedRoutes.Loss;
@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
  * <p>Once this feature is open, only {@link #problems} may be called outside the control thread. The file is written in
  * the background.
  */
-public final class LossReports implements Feature, PlacementAnswers.Reopenings {
+public final class LossReports implements Feature, GuardInquiries.Reopenings {
     /** How long a loss is shown, and for how long its application causes no further alert. */
     public static final Duration SHOWN_FOR = Duration.ofDays(1);
 

@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Ending;
 import io.scrimplb.app.model.application.Restriction.Layer;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;
@@ -11,39 +10,22 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.process.ContainerBridges;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.AdminState;
 import java.net.InetSocketAddress;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.BitSet;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
+/** Tells a source whether it could add an application, and where one that it has saved is served. */
 public final class InquiryAnswer {
-
-    /** Maximum number of routes that are listed for a pattern. That many URLs of 80 characters fit into one answer. */
-    private static final int MAX_LISTED = 100;
-
-    private static final Pattern LINE = Pattern.compile("\\S.{0," + (WireLimits.REPORT_CHARS - 1) + "}(?= |$)|\\S+");
 
     private final Plan plan;
     private final Source requester;
@@ -51,6 +33,10 @@ public final class InquiryAnswer {
     public InquiryAnswer(Plan plan, Source requester) {
         this.plan = plan;
         this.requester = requester;
+    }
+
+    Plan plan() {
+        return plan;
     }
 
     public Source requester() {
@@ -111,27 +97,9 @@ public final class InquiryAnswer {
                 .findFirst();
         Optional<String> note = refusal.or(() -> replaced.stream().findFirst().map(OutdatedDefinition::advice));
         return new Placement(
-                number, refusal.isPresent() ? Placement.State.REFUSED : Placement.State.FREE, lines(note.orElse("")));
-    }
-
-    /**
-     * Returns a token for the routes that have no guard yet, and would get one if the application were added. It has one bit
-     * for each route of the definition, so it is short and does not depend on a load balancer's default port.
-     */
-    public Optional<String> newlyGuarded(String name, Plan trial, Collection<Guard> storedGuards) {
-        var guards = guards(storedGuards);
-        List<Route> routes = protectedRoutes(name, trial);
-        var bits = new BitSet();
-        for (int i = 0; i < routes.size(); i++) {
-            bits.set(i, !guards.concerns(routes.get(i)));
-        }
-        return bits.isEmpty()
-                ? Optional.empty()
-                : Optional.of(Base64.getEncoder().encodeToString(bits.toByteArray()));
-    }
-
-    private Guards guards(Collection<Guard> stored) {
-        return new Guards(stored, plan.settings().policy(), plan.admission().accepted());
+                number,
+                refusal.isPresent() ? Placement.State.REFUSED : Placement.State.FREE,
+                GuardCommand.lines(note.orElse("")));
     }
 
     /** Returns whether something other than its own definition would protect an application. */
@@ -142,42 +110,6 @@ public final class InquiryAnswer {
                                 || application.first().offer().protections().stream()
                                         .anyMatch(offered -> offered.layer() == Layer.OVERRIDE))
                 .isPresent();
-    }
-
-    private List<Route> protectedRoutes(String name, Plan trial) {
-        return own(trial.admission().accepted(), name)
-                .filter(candidate -> !candidate.offer().protections().isEmpty())
-                .flatMap(candidate -> candidate.routes().stream())
-                .toList();
-    }
-
-    /**
-     * Ends the guards that a refused change has created.
-     *
-     * @param token from {@link #newlyGuarded}, for the same definition
-     * @param backend as in {@link #reopening}
-     */
-    public GuardChange undoing(
-            String name, Plan trial, String token, boolean backend, Collection<Guard> storedGuards, Instant now) {
-        BitSet bits;
-        try {
-            bits = BitSet.valueOf(Base64.getDecoder().decode(token));
-        } catch (IllegalArgumentException e) {
-            return new GuardChange(List.of(), List.of("the inquiry is malformed"), true);
-        }
-        var guards = guards(storedGuards);
-        List<Route> routes = protectedRoutes(name, trial);
-        List<Route> created = IntStream.range(0, routes.size())
-                .filter(bits::get)
-                .mapToObj(routes::get)
-                .filter(route -> plan.closedRoutes().containsKey(route)
-                        && guards.of(route).application().equals(name))
-                .toList();
-        if (backend && !created.stream().allMatch(route -> guards.mayEnd(requester, route))) {
-            return new GuardChange(List.of(), List.of("another source has protected the route"), true);
-        }
-        created.forEach(route -> guards.reopen(route, now));
-        return new GuardChange(guards.changes(), List.of(), false);
     }
 
     /** Rewords a conflict between two definitions, of which the new one is not saved anywhere yet. */
@@ -332,171 +264,6 @@ public final class InquiryAnswer {
                     "its protection does not apply to " + Findings.listed(open) + ", because of 'public: true' there");
         }
         return notes;
-    }
-
-    /**
-     * The answer to a command that changes guards.
-     *
-     * @param refused whether the asker may not do this, in which case the notes say why
-     * @param skipped the routes that match a pattern but stay closed, written alike on all load balancers
-     */
-    public record GuardChange(List<Guard> guards, List<String> notes, boolean refused, List<String> skipped) {
-        public GuardChange(List<Guard> guards, List<String> notes, boolean refused) {
-            this(guards, notes, refused, List.of());
-        }
-    }
-
-    /**
-     * Drops the definitions of an application whose sources are absent. Its guards stay, and the notes say so. A limited
-     * machine can drop only what limited machines have protected.
-     */
-    public GuardChange removal(String name, Collection<Guard> storedGuards, Instant now) {
-        var guards = guards(storedGuards);
-        List<Route> routes = plan.application(name)
-                .filter(application ->
-                        !application.isPresent() && application.first().source().isAbsent())
-                .map(application -> plan.routes().routesOf(name))
-                .orElse(List.of());
-        routes.stream()
-                .filter(route -> requester.allows(route) && (!requester.isLimited() || guards.mayEnd(requester, route)))
-                .forEach(route -> guards.remove(route, name, now));
-        boolean present =
-                plan.application(name).filter(MergedApplication::isPresent).isPresent();
-        List<String> notes = guards.routes().stream()
-                .filter(route -> guards.of(route).application().equals(name) && requester.allows(route))
-                .filter(route -> !present || plan.closedRoutes().containsKey(route))
-                .sorted(Route.ORDER)
-                .map(plan.settings().policy().claims().tls()::url)
-                .map(url -> url + " was protected, so it answers 503 until you define " + name
-                        + " again with its protection or run 'scrimp reopen " + QuotedText.forShell(url) + "'")
-                .limit(WireLimits.REPORT_LINES)
-                .toList();
-        return new GuardChange(guards.changes(), notes, false);
-    }
-
-    /**
-     * Ends the guards of the closed routes of a host, a pattern or a URL. The notes say what becomes public.
-     *
-     * @param backend whether the asker is a backend, which may end only what its key {@code public} could
-     */
-    public GuardChange reopening(String hostOrUrl, boolean backend, Collection<Guard> storedGuards, Instant now) {
-        var guards = guards(storedGuards);
-        if (Inquiry.isPattern(hostOrUrl)) {
-            return reopeningUnused(hostOrUrl.toLowerCase(Locale.ROOT), backend, guards, now);
-        }
-        Set<Route> named = new HashSet<>();
-        Predicate<Route> isMeant =
-                route -> requester.allows(route) && urlsOf(route).anyMatch(shown -> isNamed(shown, hostOrUrl));
-        Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
-                .filter(isMeant)
-                .forEach(route -> {
-                    named.add(route);
-                    guards.rivals(route).forEach(named::add);
-                });
-        List<String> notes = new ArrayList<>();
-        for (Map.Entry<Route, ClosedRoute> entry : plan.closedRoutes().entrySet()) {
-            ClosedRoute closed = entry.getValue();
-            if (named.contains(entry.getKey())) {
-                String history = closed.url() + " was protected by " + closed.protection() + ". ";
-                if (backend && !guards.mayEnd(requester, entry.getKey())) {
-                    return new GuardChange(List.of(), List.of(history + "Run this command on a load balancer."), true);
-                }
-                guards.reopen(entry.getKey(), now);
-                notes.addAll(lines(history + closed.effect()));
-            }
-        }
-        if (notes.size() > WireLimits.REPORT_LINES && !hostOrUrl.contains("/")) {
-            String advice = "that host has too many closed routes to show; reopen them by their URLs";
-            return new GuardChange(List.of(), List.of(advice), true);
-        }
-        return new GuardChange(guards.changes(), notes, false);
-    }
-
-    /**
-     * Ends the protection that the console or the API is about to remove from a document.
-     *
-     * @param ofOverride whether the document is the application's override, and not its definition
-     */
-    public List<Guard> ending(String name, boolean ofOverride, Ending ending, Collection<Guard> storedGuards) {
-        Guards guards = guards(storedGuards);
-        List<Candidate> named = plan.admission().accepted().stream()
-                .filter(candidate -> candidate.name().equals(name))
-                .toList();
-        guards.end(
-                name,
-                named,
-                ending,
-                route -> true,
-                entry -> ending.hashes().contains(entry.hash())
-                        ? ofOverride == (entry.layer() == Layer.OVERRIDE)
-                        : entry.layer() != Layer.OVERRIDE
-                                && named.stream()
-                                        .noneMatch(candidate ->
-                                                candidate.offer().hashes().contains(entry.hash())));
-        return guards.changes();
-    }
-
-    /** Ends the guards that match a pattern and hold nobody back, so that nothing is served as a result. */
-    private GuardChange reopeningUnused(String pattern, boolean backend, Guards guards, Instant now) {
-        List<String> reopened = new ArrayList<>();
-        List<String> skipped = new ArrayList<>();
-        plan.closedRoutes().forEach((route, closed) -> {
-            boolean permitted = requester.allows(route) && (!backend || guards.mayEnd(requester, route));
-            if (!permitted || !Claims.covers(pattern, route.host())) {
-                return;
-            }
-            if (closed.holdsBack()) {
-                boolean onDefaultPort = route.kind() == Route.Kind.HTTP
-                        && route.port() == plan.settings().policy().claims().defaultListenPort();
-                skipped.add(onDefaultPort ? route.host() + route.path() : closed.url());
-            } else {
-                guards.reopen(route, now);
-                reopened.add(closed.url());
-            }
-        });
-        List<String> notes = new ArrayList<>();
-        if (!reopened.isEmpty()) {
-            notes.add("Once reopened, any application may take these routes (" + reopened.size()
-                    + "), even without protection:");
-            notes.addAll(
-                    reopened.size() < WireLimits.REPORT_LINES ? reopened : lines(Problem.listed(reopened, MAX_LISTED)));
-        }
-        if (reopened.size() > MAX_LISTED) {
-            notes.add("'scrimp status --json' on a load balancer lists all closed routes.");
-        }
-        skipped.sort(Comparator.naturalOrder());
-        return new GuardChange(guards.changes(), notes, false, skipped);
-    }
-
-    /** Breaks a text between words, because the cluster cuts off a long line. */
-    private static List<String> lines(String text) {
-        return LINE.matcher(text).results().map(MatchResult::group).toList();
-    }
-
-    /** Returns a route, followed by those of its paths that are closed although it is served. */
-    private Stream<Route> urlsOf(Route route) {
-        Stream<Route> paths = Stream.ofNullable(plan.routes().lacking().get(route))
-                .flatMap(required -> required.lost().stream())
-                .flatMap(entry -> entry.coverage().paths().stream())
-                .map(path -> new Route(route.kind(), route.port(), route.host(), path));
-        return Stream.concat(Stream.of(route), paths);
-    }
-
-    private boolean isNamed(Route route, String hostOrUrl) {
-        String withScheme = hostOrUrl.contains("://") ? hostOrUrl : "http://" + hostOrUrl;
-        return hostOrUrl.contains("/")
-                ? hasUrl(route, withScheme)
-                : route.host().equalsIgnoreCase(hostOrUrl);
-    }
-
-    /** A URL without a port also matches the default port, which is not 80 or 443 for an unprivileged process. */
-    private boolean hasUrl(Route route, String typed) {
-        boolean onDefaultPort =
-                route.port() == plan.settings().policy().claims().defaultListenPort();
-        return Stream.of(false, true)
-                .flatMap(tls -> Stream.of(route, onDefaultPort ? route.withPort(tls ? 443 : 80) : route)
-                        .map(shown -> shown.url(tls)))
-                .anyMatch(url -> Admission.withoutTrailingSlash(url).equals(Admission.withoutTrailingSlash(typed)));
     }
 
     private Stream<Problem> problems(Plan in, String name) {

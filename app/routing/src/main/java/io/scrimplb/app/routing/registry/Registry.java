@@ -18,6 +18,7 @@ import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.planner.FileDefaults;
 import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.GuardCommand;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
@@ -618,9 +619,9 @@ public final class Registry {
         return checkDefaults().entryWithEndingsOf(earlier, clock.instant());
     }
 
-    /** Returns the guards that change when the console ends protection of an application; see {@link InquiryAnswer#ending}. */
+    /** Returns the guards that change when the console ends protection of an application; see {@link GuardCommand#ending}. */
     public List<Guard> guardsAfter(String name, boolean ofOverride, Ending ending) {
-        return new InquiryAnswer(plan(), Source.ofStaticBackends("")).ending(name, ofOverride, ending, guards.values());
+        return commandOf(new InquiryAnswer(plan(), Source.ofStaticBackends(""))).ending(name, ofOverride, ending);
     }
 
     public Optional<Guard> guardOf(Route stored) {
@@ -730,29 +731,28 @@ public final class Registry {
     }
 
     /** Answers a member's {@code scrimp remove} or {@code scrimp reopen}, or returns empty if it has not announced yet. */
-    public Optional<InquiryAnswer.GuardChange> guardChange(Member member, Inquiry inquiry) {
+    public Optional<GuardCommand.GuardChange> guardChange(Member member, Inquiry inquiry) {
         return answerTo(member).map(answer -> switch (inquiry.question()) {
-            case REMOVING -> answer.removal(inquiry.subject(), guards.values(), clock.instant());
+            case REMOVING -> commandOf(answer).removal(inquiry.subject(), clock.instant());
             case UNDOING -> undoing(member, inquiry, answer);
-            default ->
-                answer.reopening(inquiry.subject(), member.role() == Role.BACKEND, guards.values(), clock.instant());
+            default -> commandOf(answer).reopening(inquiry.subject(), member.role() == Role.BACKEND, clock.instant());
         });
     }
 
-    private InquiryAnswer.GuardChange undoing(Member member, Inquiry inquiry, InquiryAnswer toMember) {
+    private GuardCommand.GuardChange undoing(Member member, Inquiry inquiry, InquiryAnswer toMember) {
         Announcement read = decode(inquiry, toMember);
         if (read.applications().isEmpty()) {
-            return new InquiryAnswer.GuardChange(List.of(), read.refusals(), true);
+            return new GuardCommand.GuardChange(List.of(), read.refusals(), true);
         }
         Application refused = read.applications().get(0);
         InquiryAnswer answer = answerAbout(refused, member, toMember);
-        return answer.undoing(
-                refused.name(),
-                new Trial(this).define(refused, answer).plan(),
-                inquiry.subject(),
-                member.role() == Role.BACKEND,
-                guards.values(),
-                clock.instant());
+        return commandOf(answer)
+                .undoing(
+                        refused.name(),
+                        new Trial(this).define(refused, answer).plan(),
+                        inquiry.subject(),
+                        member.role() == Role.BACKEND,
+                        clock.instant());
     }
 
     /** Returns whether a member's credential is limited to certain domains or ports, or is not known. */
@@ -766,6 +766,10 @@ public final class Registry {
     /** Returns the view of this machine's application files, or empty until it has announced them. */
     Optional<InquiryAnswer> answerToSelf() {
         return members.present().filter(KnownMember::isSelf).findFirst().flatMap(self -> answerTo(self.member()));
+    }
+
+    GuardCommand commandOf(InquiryAnswer asker) {
+        return new GuardCommand(asker, guards.values());
     }
 
     RegistryPolicy policy() {

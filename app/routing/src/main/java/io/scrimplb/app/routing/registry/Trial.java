@@ -148,7 +148,7 @@ public final class Trial {
         String name = one.definition().name();
         return new Verdict.Tried(
                 one.definition(),
-                one.answer().newlyGuarded(name, trial, registry.guards()),
+                registry.commandOf(one.answer()).newlyGuarded(name, trial),
                 one.answer().hasOtherProtection(name, trial));
     }
 

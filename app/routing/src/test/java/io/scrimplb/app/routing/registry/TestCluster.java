@@ -17,7 +17,7 @@ import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.Guard;
-import io.scrimplb.app.routing.planner.InquiryAnswer;
+import io.scrimplb.app.routing.planner.GuardCommand;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
@@ -370,11 +370,11 @@ public final class TestCluster {
     }
 
     /** Runs {@code scrimp reopen} on a machine. */
-    public InquiryAnswer.GuardChange reopen(String machine, String hostOrUrl) {
+    public GuardCommand.GuardChange reopen(String machine, String hostOrUrl) {
         return change(machine, Inquiry.Question.REOPENING, hostOrUrl);
     }
 
-    private InquiryAnswer.GuardChange change(String machine, Inquiry.Question question, String subject) {
+    private GuardCommand.GuardChange change(String machine, Inquiry.Question question, String subject) {
         var change = registry.guardChange(member(machine), new Inquiry(1, question, subject, ""))
                 .orElseThrow();
         guards.addAll(change.guards());
