@@ -46,7 +46,10 @@ public final class StateUpgrade {
                 OpenClusterToFormat3.convert(files);
             },
             GuardsToFormat4::convert,
-            SettingsToFormat5::convert);
+            files -> {
+                SettingsToFormat5.convert(files);
+                UndoRecordsToFormat5.convert(files);
+            });
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =
