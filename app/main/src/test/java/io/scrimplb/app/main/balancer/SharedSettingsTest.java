@@ -288,7 +288,7 @@ final class SharedSettingsTest {
         assertThat(second.plain(HOST, "GET /").status()).isEqualTo(200);
 
         first.close();
-        first.joining(second).start("");
+        first.launch(Optional.of(first.joining(second).write("")), Map.of());
         awaitNoSite(second);
         awaitNoProblem(first, "settings-held-back");
     }

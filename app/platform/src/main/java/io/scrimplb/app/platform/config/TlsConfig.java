@@ -55,7 +55,7 @@ public record TlsConfig(
         return withOrdering(new Ordering(shared.acmeEmail(), ordering.authorityHost()));
     }
 
-    TlsConfig withOrdering(Ordering other) {
+    public TlsConfig withOrdering(Ordering other) {
         return new TlsConfig(
                 certificates, hasUploads, other, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }

@@ -166,7 +166,8 @@ public final class ActiveConfig implements Feature {
                 .config()
                 .loadBalancer()
                 .tls()
-                .withOrderingOf(acmeSettings().tls())
+                .withOrderingOf(started.config().loadBalancer().tls())
+                .withOrdering(acmeSettings().tls().ordering())
                 .with(shared())
                 .withUploads(hasUploads || present.hasCertificates());
     }

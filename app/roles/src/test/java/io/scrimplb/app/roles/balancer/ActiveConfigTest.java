@@ -175,6 +175,15 @@ final class ActiveConfigTest {
     }
 
     @Test
+    void aReloadKeepsTheStateDirectory() throws IOException {
+        Path before = config.tls().statePath();
+        Files.writeString(file, "{\"state-dir\": \"/elsewhere\"}");
+
+        assertThat(reloads.reload(Set.of(), fresh -> {}).needRestart()).contains("state-dir");
+        assertThat(config.tls().statePath()).isEqualTo(before);
+    }
+
+    @Test
     void aReloadIsInForceWhenItReturns() throws IOException {
         // The second swap has to wait for the interval between swaps.
         for (int size = 6; size < 10; size++) {

@@ -113,6 +113,13 @@ final class AdoptionTest {
     }
 
     @Test
+    void aReloadKeepsTheOffers() throws Exception {
+        Adoption adoption = adopt("allowed-domains: own.test", publish("a", load("allowed-domains: a.test"), 1));
+
+        assertThat(settings(adoption.withOwn(load("{}"))).allowedDomains()).containsExactly("a.test");
+    }
+
+    @Test
     void aSettingOfANewerReleaseIsReportedAndTheOthersApply() throws Exception {
         PublishedSettings other = publish("a", load("allowed-domains: a.test"), 1);
         var newer = new Setting("health", Json.parse("{\"newer\": 1}"), 1, Optional.empty());
