@@ -3,14 +3,18 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.platform.cli.AdminClient;
+import io.scrimplb.app.platform.upgrade.StateUpgrade;
 import io.scrimplb.io.Json;
+import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -245,6 +249,38 @@ class UndoTest {
         assertThat(send("GET", "config/applications/site", "").body()).isEqualTo(override);
         balancer.command("maintenance", "site", "off");
         assertThat(balancer.status("")).isEqualTo(403);
+    }
+
+    @Test
+    void aRemovalThatStateFormat4RecordedIsStillUndoneInBothItsPlaces() throws Exception {
+        define(Place.FILE);
+        balancer.command("maintenance", "site", "on");
+        ObjectNode record =
+                Json.object().put("id", "former").put("application", "site").put("removed", true);
+        record.putObject("file")
+                .put("file-name", "site.yaml")
+                .put("before", Files.readString(file()))
+                .put("after", UUID.nameUUIDFromBytes(new byte[0]).toString());
+        record.putObject("override")
+                .put(
+                        "before",
+                        send("GET", "config/applications/site", "").body().strip());
+        balancer.command("remove", "site");
+        record.withObjectProperty("override")
+                .set(
+                        "after",
+                        succeed("GET", "config/applications/site/revisions", "").at("/revisions/0/revision"));
+        balancer.stop();
+        Files.writeString(directory.resolve("state/cluster/last-changes.json"), record.toString());
+        Files.writeString(directory.resolve("state/format"), "4\n");
+        new StateUpgrade(directory.resolve("state"), Role.LOAD_BALANCER).run();
+        balancer.start();
+
+        succeed("POST", "local-changes/former/undo", "");
+
+        assertThat(balancer.status("")).isEqualTo(503);
+        balancer.command("maintenance", "site", "off");
+        assertThat(balancer.status("")).isEqualTo(200);
     }
 
     @Test

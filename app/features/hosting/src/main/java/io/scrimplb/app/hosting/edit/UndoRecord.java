@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.edit;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
@@ -17,7 +18,12 @@ import java.util.stream.Stream;
  * @param places in the order in which they were written
  * @param unfinished whether the edit was still writing
  */
-record UndoRecord(String id, String application, boolean removed, List<Place> places, boolean unfinished) {
+record UndoRecord(
+        String id,
+        String application,
+        boolean removed,
+        @JsonProperty(required = true) List<Place> places,
+        boolean unfinished) {
 
     /**
      * @param name see {@link PlaceEdit#place}
