@@ -254,23 +254,29 @@ public final class Editor {
                         .anyMatch(DocumentContent.read(definition.textAfter().orElseThrow())::has);
     }
 
-    /** Joins the files that follow each other into one step, so that their directory is read only once. */
-    private static List<List<PlaceEdit>> inSteps(List<PlaceEdit> places) {
+    /**
+     * Joins the files that follow each other into one step, and so the documents of one rank. Each step waits for a new
+     * plan, which would take minutes for a thousand single places.
+     */
+    private List<List<PlaceEdit>> inSteps(List<PlaceEdit> places) {
         List<List<PlaceEdit>> steps = new ArrayList<>();
-        boolean followsFile = false;
+        int previous = 0;
         for (PlaceEdit place : places) {
-            if (!followsFile || !(place instanceof FileEdit)) {
+            int group = place instanceof FileEdit || places.size() == 1 ? -1 : rankOf(place);
+            if (steps.isEmpty() || group != previous) {
                 steps.add(new ArrayList<>());
             }
             steps.get(steps.size() - 1).add(place);
-            followsFile = place instanceof FileEdit;
+            previous = group;
         }
         return steps;
     }
 
     private Optional<SaveResult> write(List<PlaceEdit> step, Author author) throws RefusedException, StoreException {
-        if (step.get(0) instanceof DocumentEdit document) {
-            return Optional.of(documents.orElseThrow().write(document, author));
+        if (step.get(0) instanceof DocumentEdit) {
+            return Optional.of(documents
+                    .orElseThrow()
+                    .write(step.stream().map(DocumentEdit.class::cast).toList(), author));
         }
         files.write(step.stream().map(FileEdit.class::cast).toList());
         return Optional.empty();

@@ -13,6 +13,7 @@ import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.platform.store.SaveResult;
 import io.scrimplb.app.platform.store.StoreException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -43,9 +44,16 @@ public record SharedDocuments(ConfigStore store, ConfigurationRules rules) {
         }
     }
 
-    /** Returns once the document is in effect. */
-    SaveResult write(DocumentEdit edit, Author author) throws StoreException {
-        SaveResult saved = rules.save(store, edit.toEdit(author.name(), author.comment()), edit.consent());
+    /** Saves documents in their order, and returns the last result once they are all in effect. */
+    SaveResult write(List<DocumentEdit> edits, Author author) throws StoreException {
+        List<SaveResult> results = new ArrayList<>();
+        for (DocumentEdit edit : edits) {
+            results.add(rules.save(store, edit.toEdit(author.name(), author.comment()), edit.consent()));
+        }
+        SaveResult saved = results.stream()
+                .filter(result -> result.replication().isUnsaved())
+                .findFirst()
+                .orElse(results.get(results.size() - 1));
         if (!rules.awaitInForce()) {
             throw new StoreException(
                     StoreException.Kind.UNKNOWN,

@@ -12,6 +12,7 @@ import io.scrimplb.io.Json;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -80,7 +81,7 @@ public final class ExportFile {
         if (!List.copyOf(mapping.entries().keySet()).get(sections.size()).equals(END)) {
             throw error(end.keyOrigin(), "'" + LAST_LINE + "' must be the last line; move it to the end of the file");
         }
-        ConfigNode.Entry format = sections.remove(FORMAT);
+        ConfigNode.Entry format = Objects.requireNonNull(sections.remove(FORMAT));
         if (!is(format, VERSION)) {
             throw error(
                     format.keyOrigin(),
