@@ -124,6 +124,7 @@ final class ChangeEventsTest {
     @Test
     void everyOperationRecordsItsChangeOrHasAReasonNotTo() throws Exception {
         changeBans();
+        applyAnExport();
         changeCertificates();
         changeDocuments();
         changeApplications();
@@ -153,6 +154,13 @@ final class ChangeEventsTest {
         assertNoEvent("POST bans", one);
         assertNoEvent("POST bans", "{'addresses': ['nonsense']}");
         assertEvent("POST unbans", "{'addresses': ['203.0.113.6', '203.0.113.7']}", "203.0.113.7 unbanned by admin");
+    }
+
+    private void applyAnExport() throws IOException {
+        String file = Json.text(Map.of("text", "{scrimp-export: 1, bans: [203.0.113.9], end: true}"));
+        assertNoEvent("PUT config-export?dry-run=true", file);
+        assertEvent("PUT config-export", file, "The bans changed by admin: 203.0.113.9");
+        assertNoEvent("PUT config-export", file);
     }
 
     private void changeCertificates() throws IOException {
