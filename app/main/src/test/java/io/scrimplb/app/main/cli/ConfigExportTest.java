@@ -406,12 +406,12 @@ class ConfigExportTest {
     void aProtectedPathIsNeverOpenWhileTheSiteAroundItArrives() throws Exception {
         String port = "port: " + balancer.originPort();
         var sections = new StringBuilder("application-files:\n  a.yaml: {" + port + ", domains: a.test}\n");
-        for (int i = 0; i < 20; i++) {
-            sections.append("  b-%d.yaml: {%s, domains: b-%1$d.test}\n".formatted(i, port));
-        }
         sections.append("  z.yaml: {" + port + ", domains: a.test, paths: /one, " + PASSWORD + "}\n");
-        sections.append(
-                "static-backends:\n  two: {address: '127.0.0.1:1', domains: a.test, paths: /two, " + PASSWORD + "}");
+        sections.append("static-backends:\n");
+        for (int i = 0; i < 60; i++) {
+            sections.append("  b-%d: {address: '127.0.0.1:1', domains: b-%1$d.test}\n".formatted(i));
+        }
+        sections.append("  two: {address: '127.0.0.1:1', domains: a.test, paths: /two, " + PASSWORD + "}");
         var applying = new FutureTask<>(() -> apply(file(sections.toString())));
 
         new Thread(applying).start();
