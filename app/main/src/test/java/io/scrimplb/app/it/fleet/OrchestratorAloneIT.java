@@ -50,7 +50,7 @@ class OrchestratorAloneIT {
         Admin admin = new Admin(Ports.any());
         Path file = Files.writeString(directory.resolve("orchestrator.json"), """
                 {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d", "open-cluster": true,
-                 "load-balancer-config": {"allowed-listen-ports": [%d],
+                 "load-balancer-config": {"allowed-listen-ports": [%d], "local-settings": ["static-backends"],
                    "static-backends": [{"name": "blog", "address": ["127.0.0.1:%d"], "domains": ["blog.test"],
                                         "listen-port": %d, "health": {"path": "/"}}],
                    "orchestrator": {"min": 2, "max": 3, "sustain": "1s", "cool-down": "1s", "dry-run": true}}}

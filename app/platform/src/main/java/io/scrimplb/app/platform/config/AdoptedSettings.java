@@ -90,6 +90,7 @@ public final class AdoptedSettings {
         offers.forEach(offer -> settings.put(
                 offer.name(), ConfigJson.toNode(offer.value(), new ValueOrigin.Announced(offer.machine()))));
         Map<String, ConfigNode> keys = new LinkedHashMap<>();
+        own.context().entries().forEach((key, entry) -> keys.put(key, entry.value()));
         settings.forEach((name, value) -> keys.merge(ClusterSettings.keyOf(name), value, AdoptedSettings::joined));
 
         var problems = new ProblemList();
@@ -144,7 +145,9 @@ public final class AdoptedSettings {
         return new LoadBalancerConfig(
                 config.pushPeriod(),
                 config.pushJitter(),
-                config.tls().withOrdering(TlsSchema.ordering(sections)),
+                config.tls()
+                        .withOrdering(TlsSchema.ordering(sections))
+                        .withPlainPorts(root.need(TlsSchema.PLAIN_PORTS)),
                 config.listenAddresses(),
                 root.need(LoadBalancerSchema.ALLOWED_LISTEN_PORTS),
                 root.need(LoadBalancerSchema.ALLOWED_DOMAINS),

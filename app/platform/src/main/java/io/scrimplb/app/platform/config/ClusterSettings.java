@@ -41,9 +41,13 @@ import java.util.stream.Stream;
  * @param values the value of each setting, by its name
  * @param localKeys the value of {@code local-settings}, if that key is set
  * @param proxies the keys that name trusted proxies, as they were written. They are not shared, but an invitation shows them
+ * @param context the keys that are not shared, but on which the validity of shared ones depends
  */
 public record ClusterSettings(
-        Map<String, ConfigNode> values, Optional<List<String>> localKeys, Map<String, JsonNode> proxies) {
+        Map<String, ConfigNode> values,
+        Optional<List<String>> localKeys,
+        Map<String, JsonNode> proxies,
+        Mapping context) {
     /** The key under which certificate files are shared. They are not among the values, because they change without a reload. */
     public static final String CERTIFICATES = "certificates";
 
@@ -63,7 +67,11 @@ public record ClusterSettings(
         root.written(List.of(LoadBalancerSchema.TRUSTED_PROXIES, LoadBalancerSchema.IDENTITY_PROXIES))
                 .entries()
                 .forEach((key, entry) -> proxies.put(key, ConfigJson.toJson(entry.value())));
-        return new ClusterSettings(values, root.find(local).filter(keys -> root.has(local)), proxies);
+        return new ClusterSettings(
+                values,
+                root.find(local).filter(keys -> root.has(local)),
+                proxies,
+                root.written(List.of(TlsSchema.HTTPS_REDIRECT_PORT)));
     }
 
     /** Returns the top-level key that a setting belongs to. */

@@ -69,6 +69,7 @@ public final class ConfigSchema {
     List<Key<?>> clusterKeys() {
         List<Key<?>> wanted = new ArrayList<>(SettingsSchema.DEFAULTS);
         wanted.addAll(List.of(
+                TlsSchema.PLAIN_PORTS,
                 LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
                 LoadBalancerSchema.ALLOWED_DOMAINS,
                 LoadBalancerSchema.STATIC_BACKENDS));

@@ -74,6 +74,11 @@ public record TlsConfig(
                 http3);
     }
 
+    TlsConfig withPlainPorts(List<Integer> ports) {
+        return new TlsConfig(
+                certificates, hasUploads, ordering, stateDirectory, redirect, ports, portFallback, http2, http3);
+    }
+
     public TlsConfig withUploads(boolean any) {
         return new TlsConfig(
                 certificates, any, ordering, stateDirectory, redirect, plainPorts, portFallback, http2, http3);

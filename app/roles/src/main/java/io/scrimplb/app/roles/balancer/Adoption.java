@@ -18,11 +18,13 @@ import io.scrimplb.proxy.spec.CertificateSpec;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -173,8 +175,11 @@ final class Adoption {
     }
 
     List<CertificateSpec> certificates() {
+        Set<String> names = new HashSet<>();
+        own.config().loadBalancer().tls().certificates().forEach(file -> names.add(file.name()));
         return certificates.stream()
-                .flatMap(offered -> SharedCertificates.read(offered.author().machine(), offered.setting()).stream())
+                .flatMap(offered ->
+                        SharedCertificates.read(offered.author().machine(), offered.setting(), names).stream())
                 .toList();
     }
 

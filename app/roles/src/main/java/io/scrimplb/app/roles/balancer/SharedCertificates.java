@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,9 +69,14 @@ final class SharedCertificates {
                 ClusterSettings.CERTIFICATES, hosts + " (" + certificate.key().getAlgorithm() + ")");
     }
 
-    /** Returns the certificate of a setting, named after its machine and its file. */
-    static Optional<CertificateSpec> read(String machine, Setting setting) {
-        Path shown = Path.of(machine + ":" + setting.value().path(FILE).asText());
+    /**
+     * Returns the certificate of a setting. It is named after its file, as at its author, so that its expiry causes one alert.
+     *
+     * @param usedNames receives the name. If it has that already, the name begins with the machine
+     */
+    static Optional<CertificateSpec> read(String machine, Setting setting, Set<String> usedNames) {
+        String file = setting.value().path(FILE).asText();
+        Path shown = Path.of(usedNames.add(file) ? file : machine + ":" + file);
         byte[] pem = setting.value().path(PEM).asText().getBytes(StandardCharsets.ISO_8859_1);
         try {
             return pem.length == 0

@@ -113,6 +113,14 @@ final class AdoptionTest {
     }
 
     @Test
+    void aPortThatIsPlainOnOneLoadBalancerIsPlainOnAll() throws Exception {
+        assertThat(settings(adopt("{}", publish("a", load("plain-ports: 8081"), 1)))
+                        .tls()
+                        .plainPorts())
+                .containsExactly(8081);
+    }
+
+    @Test
     void aReloadKeepsTheOffers() throws Exception {
         Adoption adoption = adopt("allowed-domains: own.test", publish("a", load("allowed-domains: a.test"), 1));
 
