@@ -100,7 +100,11 @@ class StandInIT {
     @Test
     void aPeerThatLacksAnApplicationDoesNotStandIn() throws Exception {
         Started stopping = start("main", serving("chat", "blog"));
-        awaitReady(start("main", serving("blog")));
+        awaitReady(start(
+                "main",
+                serving("blog")
+                        .andThen(config ->
+                                config.withObject("/load-balancer-config").put("local-settings", "static-backends"))));
 
         assertStopsAsALoneOne(stopping, stopping);
     }
