@@ -68,7 +68,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         context.addListener(editing.inquiries());
         context.addResources(ApplicationResources.of(hosted, editing, () -> ApplicationDefaults.BUILT_IN));
         var export = ConfigExport.ofBackend(hosted.applicationFiles().directory());
-        context.addResources(new ExportResources(export, editing.editor(), () -> true).resources());
+        context.addResources(new ExportResources(export, editing, () -> true).resources());
     }
 
     @Override

@@ -56,7 +56,7 @@ final class BalancerEditing implements Feature {
         context.addResources(new ConfigResources(documents, editing.editor(), balancer.roster()).resources());
         var export = ConfigExport.of(balancer, own.hosted().applicationFiles().directory());
         context.addResources(
-                context.afterCatchUp(new ExportResources(export, editing.editor(), context::isCaughtUp).resources()));
+                context.afterCatchUp(new ExportResources(export, editing, context::isCaughtUp).resources()));
         if (records.hasUnfinished()) {
             recovery = () -> {
                 var unused = Worker.runOnce("edit-recovery", editing.editor()::recover);

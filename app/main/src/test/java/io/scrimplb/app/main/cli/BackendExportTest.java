@@ -50,7 +50,7 @@ class BackendExportTest {
                     .startsWith("3 ")
                     .contains("sites.yaml:7:1", "apply this file on a load balancer");
             assertThat(apply(SITES)).startsWith("0 ");
-            await().until(() -> balancer.plain("blog.test", "GET /").status() == 401);
+            assertThat(balancer.plain("blog.test", "GET /").status()).isEqualTo(401);
             assertThat(scrimp("config", "export"))
                     .contains("blog.yaml:", OperatedSites.ANNA, "Export on a load balancer too")
                     .doesNotContain("bans:");
@@ -58,6 +58,23 @@ class BackendExportTest {
             assertThat(apply(SITES.replaceAll(" *password.*\n", "")))
                     .startsWith("1 ")
                     .contains("blog loses protection: password");
+        }
+    }
+
+    @Test
+    void aBackendAsksBeforeAnApplicationMayEscapeTheSiteAboveIt() throws Exception {
+        try (var balancer = new InProcessBalancer(directory.resolve("lb")).start("");
+                Backend backend = startBackend(balancer)) {
+            await().until(() -> balancer.admin("GET /api/v1/members", "").body().contains("backend"));
+            String both = SITES.replace("bans: []", "  sub.yaml: {port: 2, domains: blog.test, paths: /sub}");
+            assertThat(apply(both)).startsWith("0 ");
+
+            assertThat(apply(both.replace("/sub}", "/sub, public: true}")))
+                    .startsWith("1 ")
+                    .contains("sub says 'public: true'");
+            assertThat(apply(both.replace("blog.test, paths", "open.test, paths")))
+                    .startsWith("1 ")
+                    .contains("sub leaves a domain or path");
         }
     }
 

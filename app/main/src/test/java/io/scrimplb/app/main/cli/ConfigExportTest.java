@@ -4,6 +4,7 @@ import static io.scrimplb.app.main.cli.OperatedSites.ANNA;
 import static io.scrimplb.app.main.cli.OperatedSites.HASH;
 import static io.scrimplb.app.main.cli.OperatedSites.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.cli.AdminClient;
@@ -422,6 +423,126 @@ class ConfigExportTest {
 
         succeeded(applying.get());
         sites.awaitAnswer("a.test/", 200);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void anInvalidFileIsShownAndReplacedOnlyAtTheSocket() throws Exception {
+        Files.writeString(sites.file("admin"), "port: 3000\ntoken: hush\n");
+        String text = file("application-files: {admin.yaml: {port: 3000}}");
+
+        var refused = put("?dry-run=true", Map.of("text", text));
+
+        assertThat(refused.body()).doesNotContain("hush").contains("admin.yaml", "on the machine itself");
+        assertThat(refused.status()).isEqualTo(422);
+        assertThat(succeeded(apply(text))).contains("Applied.");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void inheritedProtectionDoesNotEndOnAnotherMachineWithoutAQuestion() throws Exception {
+        sites.save("main", "port: ORIGIN", "domains: m.test");
+        sites.save("adm", "port: ORIGIN", "domains: m.test", "paths: /admin", OperatedSites.ALLOW);
+        sites.save("top", "port: 1", "domains: top.test", PASSWORD);
+        sites.save("kid", "port: 2", "domains: top.test", "paths: /admin");
+        sites.save("stays", "port: 3", "domains: top.test", "paths: /stays");
+        sites.awaitRefusal("top.test/stays", 401);
+        sites.save("main", "port: ORIGIN", "domains: m2.test");
+        balancer.command("add", "kid", "--unset", "domains");
+        sites.awaitRefusal("m2.test/admin/", 403);
+        sites.awaitRefusal("other.test/admin/", 401);
+        String exported = export();
+        assertThat(succeeded(apply(exported))).isEqualTo("Nothing to change.");
+
+        try (OperatedSites rebuilt = emptyMachine()) {
+            var refused = applyTo(rebuilt, exported);
+
+            assertThat(refused.output())
+                    .containsPattern("warning: main inherited .*192.0.2.0/24.* from adm")
+                    .containsPattern("warning: kid inherited .*password.* from top")
+                    .doesNotContain("warning: stays");
+            assertThat(refused.errors()).contains(WARNED);
+
+            String repaired = exported.replace("domains: m.test", "domains: [m.test, m2.test]")
+                    .replace("  kid.yaml:\n", "  kid.yaml:\n    domains: top.test\n");
+            succeeded(applyTo(rebuilt, repaired.replaceFirst("(?s)\n  main:\n.*?\n  stays:", "\n  stays:")));
+            assertThat(rebuilt.stranger("m2.test/admin/")).isEqualTo(403);
+            assertThat(rebuilt.stranger("top.test/admin/")).isEqualTo(401);
+        }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aNewPublicRouteAndARenamedApplicationNeedConsent() throws Exception {
+        sites.save("blog", "port: ORIGIN", "domains: blog.test", OperatedSites.ALLOW);
+        sites.save("open", "port: 1", "domains: open.test", "public: true");
+        String exported = export();
+        String below = "domains: blog.test, paths: /admin, public: true";
+
+        assertAsks(
+                exported.replace("  blog.yaml:", "  hole.yaml: {port: 1, " + below + "}\n  blog.yaml:"),
+                "hole says 'public: true'");
+        assertAsks(file("static-backends: {far: {address: '127.0.0.1:1', " + below + "}}"), "far says 'public: true'");
+        assertAsks(file("applications: {later: {public: true}}"), "applications/later gets 'public'");
+        assertAsks(
+                exported.replace("domains: open.test", "domains: blog.test\n    paths: /admin"),
+                "open says 'public: true'");
+        assertAsks(exported.replace("allow: 192.0.2.0/24", "allow: 127.0.0.0/8\n    name: journal"), "blog is removed");
+        succeeded(apply(exported.replace(" port: 1\n", " port: 2\n")));
+    }
+
+    private void assertAsks(String text, String warning) throws IOException {
+        var refused = apply(text);
+        assertThat(refused.output()).contains("warning: " + warning);
+        assertThat(refused.errors()).contains(WARNED);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void anApplicationLeavesAListOnlyWithConsent() throws Exception {
+        sites.save("two", "- {name: a, port: 1, domains: a.test}", "- {name: b, port: 1, domains: b.test}");
+        String text = file("application-files: {two.yaml: [{name: b, port: 1, domains: b.test}]}");
+
+        assertAsks(text, "a is removed from application-files/two.yaml");
+        assertThat(apply(text).output()).contains("- a.domains: a.test").doesNotContain("b.test");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aSiteThatInheritsIsClosedOnlyWithConsent() throws Exception {
+        sites.save("blog", "port: ORIGIN", "domains: blog.test", PASSWORD);
+        sites.save("sub", "port: 1", "domains: blog.test", "paths: /sub");
+        sites.awaitRefusal("blog.test/sub", 401);
+        String exported = export();
+
+        assertAsks(exported.replaceFirst("domains: blog.test", "domains: new.test"), "sub would answer 503");
+        succeeded(apply(exported.replace("domains: blog.test", "domains: new.test")));
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void eachApplicationHasAnEventAndNoneUndoesTheWholeFile() throws Exception {
+        succeeded(apply(file("""
+                application-files: {shop.yaml: {port: 1, domains: shop.test}}
+                applications: {blog: {compress: true}}
+                static-backends: {nas: {address: '127.0.0.1:1', domains: nas.test}}""")));
+
+        await().untilAsserted(() -> assertThat(sites.call("GET", "events", ""))
+                .doesNotContain("undo", "revision")
+                .contains("applications/blog changed")
+                .contains("\"shop\",\"message\":\"added")
+                .contains("\"nas\",\"message\":\"added"));
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void theFilesAreInForceWhenTheCommandEnds() throws Exception {
+        String site = "application-files: {blog.yaml: {port: " + balancer.originPort() + ", domains: %s.test, %s}}";
+        for (String host : new String[] {"a", "b", "c", "d", "e"}) {
+            String text = file(site.formatted(host, PASSWORD));
+            assertThat(put("", Map.of("text", text)).status()).isEqualTo(200);
+            assertThat(sites.stranger(host + ".test/")).isEqualTo(401);
+        }
     }
 
     @Test

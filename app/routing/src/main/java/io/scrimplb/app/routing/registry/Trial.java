@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -138,18 +139,32 @@ public final class Trial {
         if (!obstacles.isEmpty()) {
             return new Placement(number, Placement.State.REFUSED, obstacles);
         }
-        Verdict.Tried tried = tried(wanted.get(0), trial);
+        Verdict.Tried tried = tried(wanted.get(0), trial, Set.of());
         List<String> notes =
                 tried.hasOtherProtection() ? List.of("the site above it or the console protects it") : List.of();
         return new Placement(number, Placement.State.FREE, List.of(), notes, false, tried.newGuards(), List.of());
     }
 
-    private Verdict.Tried tried(Wanted one, Plan trial) {
+    /** @param closed the heirs that the whole edit closes */
+    private Verdict.Tried tried(Wanted one, Plan trial, Set<String> closed) {
         String name = one.definition().name();
+        List<String> closes = closed.stream()
+                .filter(heir -> heir.equals(name)
+                        || inheritedIn(registry.plan(), heir).stream()
+                                .anyMatch(inherited -> inherited.from().equals(name)))
+                .toList();
         return new Verdict.Tried(
                 one.definition(),
                 registry.commandOf(one.answer()).newlyGuarded(name, trial),
-                one.answer().hasOtherProtection(name, trial));
+                one.answer().hasOtherProtection(name, trial),
+                inheritedIn(trial, name),
+                closes);
+    }
+
+    private static List<Verdict.Inherited> inheritedIn(Plan plan, String name) {
+        return plan.inherited().getOrDefault(name, List.of()).stream()
+                .map(filter -> new Verdict.Inherited(filter.kind(), filter.from()))
+                .toList();
     }
 
     /** Returns what can be told without planning. */
@@ -190,12 +205,15 @@ public final class Trial {
                     && one.answer().errors(definition.name(), trial).isEmpty();
             (takesOver ? takeovers : obstacles).addAll(found);
         }
+        Set<String> closed = new TreeSet<>();
+        trial.closedHeirs().values().forEach(closed::addAll);
+        registry.plan().closedHeirs().values().forEach(closed::removeAll);
         return new Verdict(
                 refusal(),
                 obstacles,
                 takeovers,
                 losses.apply(trial),
                 isOutdated,
-                wanted.stream().map(one -> tried(one, trial)).toList());
+                wanted.stream().map(one -> tried(one, trial, closed)).toList());
     }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.hosting.api;
 
 import io.scrimplb.app.hosting.edit.Author;
-import io.scrimplb.app.hosting.edit.Editor;
+import io.scrimplb.app.hosting.edit.Editing;
 import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.hosting.export.ConfigApply;
 import io.scrimplb.app.hosting.export.ConfigExport;
@@ -45,9 +45,9 @@ public final class ExportResources {
     private final BooleanSupplier isCaughtUp;
 
     /** @param isCaughtUp whether the process has the shared state. Without it, an export would lack settings */
-    public ExportResources(ConfigExport state, Editor editor, BooleanSupplier isCaughtUp) {
+    public ExportResources(ConfigExport state, Editing editing, BooleanSupplier isCaughtUp) {
         this.state = state;
-        this.changes = new ConfigApply(state, editor);
+        this.changes = new ConfigApply(state, editing.editor(), editing.inquiries());
         this.isCaughtUp = isCaughtUp;
     }
 
@@ -71,16 +71,8 @@ public final class ExportResources {
         } catch (RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));
         } catch (StoreException e) {
-            return Reply.text(status(e), String.valueOf(e.getMessage()));
+            return Reply.text(EditResources.statusOf(e), String.valueOf(e.getMessage()));
         }
-    }
-
-    private static int status(StoreException failure) {
-        return switch (failure.kind()) {
-            case CHANGED -> 412;
-            case INVALID -> 422;
-            default -> 409;
-        };
     }
 
     private Reply export(AdminRequest request) throws ConfigException {

@@ -28,9 +28,22 @@ final class EditEvents {
         this.comment = UntrustedText.printable(author.comment());
     }
 
-    /** @param id that of the edit's undo, or empty */
+    /**
+     * An Undo takes back exactly the event beside it, so an edit without a subject, which is many events, offers none.
+     *
+     * @param id that of the edit's undo, or empty
+     */
     List<Change> all(String id) {
-        List<Change> events = new ArrayList<>(List.of(ofSubject().withRevision(id)));
+        boolean hasSubject = !edit.subject().isEmpty();
+        List<Change> events = new ArrayList<>(List.of(ofSubject().withRevision(hasSubject ? id : "")));
+        for (DocumentEdit document : edit.documents()) {
+            if (!hasSubject && document.isDefinition()) {
+                events.add(describe(
+                        document.key().name(),
+                        document.textBefore().map(DocumentContent::read),
+                        document.textAfter().map(DocumentContent::read)));
+            }
+        }
         for (FileEdit file : edit.files()) {
             file.names().stream()
                     .filter(name -> !name.equals(edit.subject()))

@@ -66,7 +66,7 @@ public record FileEdit(
     }
 
     /** Returns the names of the applications that the file no longer defines. */
-    List<String> removed() {
+    public List<String> removed() {
         return before.applications().stream()
                 .map(Application::name)
                 .distinct()

@@ -5,20 +5,16 @@ import io.scrimplb.app.hosting.edit.Author;
 import io.scrimplb.app.hosting.edit.ChangeSet;
 import io.scrimplb.app.hosting.edit.Editor;
 import io.scrimplb.app.hosting.edit.FileEdit;
+import io.scrimplb.app.hosting.edit.Inquiries;
 import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.hosting.export.Proposal.TableEdit;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.platform.admin.Change;
-import io.scrimplb.app.platform.config.application.ApplicationFile;
-import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.peers.Replication;
-import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.platform.store.Verdict;
-import io.scrimplb.app.routing.loss.LossPrediction;
-import io.scrimplb.app.routing.loss.LossReports;
 import io.scrimplb.io.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -27,7 +23,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Applies an export, all or nothing. The editor saves its files and documents, and takes them back if that fails. The
@@ -57,16 +52,19 @@ public final class ConfigApply {
      * A file to apply.
      *
      * @param source its name, for error messages
-     * @param mayNamePaths whether the caller may give an application a directory, list file, socket or unit
+     * @param isAtSocket whether the caller is connected through the Unix socket. Only then may it replace an invalid file,
+     *     or give an application a directory, list file, socket or unit
      */
-    public record Input(String source, String text, boolean mayNamePaths) {}
+    public record Input(String source, String text, boolean isAtSocket) {}
 
     private final ConfigExport state;
     private final Editor editor;
+    private final Inquiries inquiries;
 
-    public ConfigApply(ConfigExport state, Editor editor) {
+    public ConfigApply(ConfigExport state, Editor editor, Inquiries inquiries) {
         this.state = state;
         this.editor = editor;
+        this.inquiries = inquiries;
     }
 
     /** Checks a file, and changes nothing. */
@@ -75,7 +73,7 @@ public final class ConfigApply {
     }
 
     /**
-     * Applies a file.
+     * Applies a file, and returns once the load balancers route by it.
      *
      * @param revision that of the preview which the operator has accepted. Without one, the file must have no risks
      */
@@ -114,44 +112,21 @@ public final class ConfigApply {
             restore(begun, author, e);
             throw e;
         }
+        if (!proposal.files.isEmpty()) {
+            inquiries.awaitRoutes();
+        }
         return new Applied(previewOf(proposal, notes), events);
     }
 
     private Proposal checked(Input file) throws ConfigException, RefusedException, StoreException {
-        Proposal proposal = state.propose(file.source(), file.text());
-        if (!file.mayNamePaths() && proposal.files.stream().anyMatch(FileEdit::namesPathOrUnit)) {
+        Proposal proposal = state.propose(file);
+        if (!file.isAtSocket() && proposal.files.stream().anyMatch(FileEdit::namesPathOrUnit)) {
             throw new RefusedException("a directory, list file, socket or unit can be set only on the machine itself;"
                     + " run 'scrimp config apply' there, " + Installation.CURRENT.withAccess());
         }
-        if (hasEdits(proposal)) {
-            Verdict verdict = editor.check(changeSet(proposal));
-            List<LostProtection> lost = state.isBackend() ? lostIn(proposal.files) : verdict.lostProtection();
-            lost.forEach(loss -> proposal.addRisk(describe(loss)));
-            verdict.takeovers().forEach(proposal::addRisk);
-            verdict.obstacles().forEach(proposal::addRisk);
-        }
+        Verdict verdict = hasEdits(proposal) ? editor.check(changeSet(proposal)) : Verdict.HARMLESS;
+        Risks.of(proposal, verdict, state.isBackend()).forEach(proposal::addRisk);
         return proposal;
-    }
-
-    /** A backend has no plan to compare, so it compares its files. */
-    private static List<LostProtection> lostIn(List<FileEdit> files) {
-        return LossPrediction.of(
-                settingsIn(files.stream().map(FileEdit::before)),
-                settingsIn(files.stream().map(FileEdit::after)),
-                Map.of(),
-                List.of());
-    }
-
-    private static LossReports.Settings settingsIn(Stream<ApplicationFile> files) {
-        return new LossReports.Settings(
-                ApplicationDefaults.BUILT_IN,
-                files.flatMap(file -> file.applications().stream()).toList());
-    }
-
-    private static String describe(LostProtection loss) {
-        return loss.protection().isEmpty()
-                ? loss.application() + " admits a user, password, group or network that it does not admit now"
-                : loss.application() + " loses protection: " + String.join(", ", loss.protection());
     }
 
     private static boolean hasEdits(Proposal proposal) {

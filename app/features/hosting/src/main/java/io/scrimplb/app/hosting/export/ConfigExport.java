@@ -54,7 +54,9 @@ public final class ConfigExport {
                 .flatMap(extension -> extension.exportedTables().stream())
                 .sorted(Comparator.comparing(ExportedTable::name))
                 .forEach(table -> all.add(new TableSection(table)));
-        all.add(new ClosedRouteSection(balancer.control().status().registry().closedRoutes()));
+        var registry = balancer.control().status().registry();
+        all.add(new InheritanceSection(registry.inherited()));
+        all.add(new ClosedRouteSection(registry.closedRoutes()));
         return all;
     }
 
@@ -85,17 +87,13 @@ public final class ConfigExport {
         return new Exported(text, notes);
     }
 
-    /**
-     * Returns what it takes to make the state match a file. Changes nothing.
-     *
-     * @param source the name of the file, for error messages
-     */
-    Proposal propose(String source, String text) throws ConfigException {
+    /** Returns what it takes to make the state match a file. Changes nothing. */
+    Proposal propose(ConfigApply.Input file) throws ConfigException {
         Map<String, Section> known = new LinkedHashMap<>();
         sections.get().forEach(section -> known.put(section.name(), section));
-        var proposal = new Proposal();
+        var proposal = new Proposal(file.isAtSocket());
         var problems = new ProblemList();
-        ExportFile.read(source, text).forEach((name, entry) -> {
+        ExportFile.read(file.source(), file.text()).forEach((name, entry) -> {
             Section section = known.get(name);
             if (section == null) {
                 reportUnknown(name, entry, known, problems);

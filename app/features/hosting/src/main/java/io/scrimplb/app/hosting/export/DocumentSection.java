@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigJson;
@@ -10,6 +11,7 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
 import io.scrimplb.app.platform.store.DocumentContent;
@@ -32,6 +34,10 @@ final class DocumentSection implements Section {
             DocumentSchema.MEMBERS, "Machines that are drained or disabled.",
             DocumentSchema.STATIC_BACKENDS, "Applications on machines without a backend, and redirects.",
             DocumentSchema.DEFAULTS, "Settings for all applications, and the account for certificates.");
+
+    /** A trial does not show what these keys open for an application that is new, or has yet to appear. */
+    private static final List<String> EXEMPTIONS =
+            List.of(SettingsSchema.PUBLIC.name(), FilterSchema.REMOVE_FILTERS.name());
 
     private final String kind;
     private final Configuration documents;
@@ -118,9 +124,26 @@ final class DocumentSection implements Section {
 
     private void add(DocumentKey key, Optional<JsonNode> before, Optional<JsonNode> after, Proposal proposal) {
         Optional<String> content = after.map(json -> rules.completed(key, DocumentContent.compact(json.toString())));
-        proposal.documents.add(DocumentEdit.of(documents, key, content, Consent.REMOVED));
+        DocumentEdit edit = DocumentEdit.of(documents, key, content, Consent.REMOVED);
+        proposal.documents.add(edit);
+        if (edit.isDefinition()) {
+            proposal.formerDefinitions.addAll(definitionsIn(key, edit.textBefore()));
+            proposal.newDefinitions.addAll(definitionsIn(key, content));
+        } else {
+            EXEMPTIONS.stream()
+                    .filter(name -> after.filter(json -> json.has(name)).isPresent())
+                    .filter(name -> !after.map(json -> json.get(name)).equals(before.map(json -> json.get(name))))
+                    .forEach(name ->
+                            proposal.addRisk(key + " gets '" + name + "', which can exempt it from protection"));
+        }
         Optional<JsonNode> from = before.map(DocumentSection::settingsIn);
         proposal.addChange(
                 key.toString(), from, after, SettingsDiff.between(from, after.map(DocumentSection::settingsIn)));
+    }
+
+    private static List<Application> definitionsIn(DocumentKey key, Optional<String> text) {
+        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
+        reader.put(key.kind(), key.name(), text, 0);
+        return reader.result().config().staticBackends();
     }
 }

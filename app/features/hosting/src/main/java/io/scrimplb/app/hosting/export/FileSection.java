@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.edit.FileEdit;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Consent;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -80,6 +81,14 @@ final class FileSection implements Section {
                 return;
             }
             ApplicationFile before = Optional.ofNullable(others.remove(name)).orElseGet(() -> directory.file(name));
+            if (!proposal.isAtSocket && isInvalid(before)) {
+                problems.add(
+                        entry.keyOrigin(),
+                        NAME,
+                        before.path() + " contains an error, so it can be replaced only on the machine itself; run"
+                                + " 'scrimp config apply' there, " + Installation.CURRENT.withAccess());
+                return;
+            }
             edited(before, entry, problems).ifPresent(after -> {
                 checkNames(after, byName, entry.keyOrigin(), problems);
                 result.add(after);
@@ -96,6 +105,13 @@ final class FileSection implements Section {
             }
         }
         checkSize(result, section.origin(), problems);
+    }
+
+    /** Nothing tells where such a file has secrets, and the difference would show them. */
+    private static boolean isInvalid(ApplicationFile file) {
+        return !file.text().isEmpty()
+                && file.applications().isEmpty()
+                && !file.errors().isEmpty();
     }
 
     /** Returns the file with the wanted content, or empty after reporting why there can be no such file. */
@@ -168,12 +184,16 @@ final class FileSection implements Section {
     }
 
     private static void add(ApplicationFile before, ApplicationFile after, Proposal proposal) {
-        proposal.files.add(new FileEdit("", before, after, false).with(Consent.REMOVED));
+        FileEdit edit = new FileEdit("", before, after, false).with(Consent.REMOVED);
+        String entry = NAME + "/" + nameOf(before);
+        proposal.files.add(edit);
+        proposal.formerDefinitions.addAll(before.applications());
+        proposal.newDefinitions.addAll(after.applications());
+        if (edit.textAfter().isPresent()) {
+            edit.removed().forEach(name -> proposal.addRisk(name + " is removed from " + QuotedText.line(entry)));
+        }
         proposal.addChange(
-                NAME + "/" + nameOf(before),
-                Optional.of(before.text()).filter(text -> !text.isEmpty()),
-                Optional.of(after.text()).filter(text -> !text.isEmpty()),
-                SettingsDiff.between(contentOf(before), contentOf(after)));
+                entry, edit.textBefore(), edit.textAfter(), SettingsDiff.between(contentOf(before), contentOf(after)));
     }
 
     private static Optional<JsonNode> contentOf(ApplicationFile file) {

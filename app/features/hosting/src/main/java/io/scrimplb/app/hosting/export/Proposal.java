@@ -2,7 +2,9 @@ package io.scrimplb.app.hosting.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.edit.FileEdit;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.platform.store.DocumentEdit;
+import io.scrimplb.app.platform.store.Verdict;
 import io.scrimplb.app.roles.balancer.ExportedTable;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.io.UntrustedText;
@@ -10,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Collects what applying a file would write, and what the operator is told about that. Not thread-safe. */
 final class Proposal {
@@ -21,9 +24,24 @@ final class Proposal {
     final List<DocumentEdit> documents = new ArrayList<>();
     final List<TableEdit> tables = new ArrayList<>();
 
+    /** The definitions in the files and documents that change. */
+    final List<Application> formerDefinitions = new ArrayList<>();
+
+    final List<Application> newDefinitions = new ArrayList<>();
+
+    /** Each returns the risks that can be told only once the changes have been tried out. */
+    final List<Function<Verdict, List<String>>> laterRisks = new ArrayList<>();
+
+    /** Whether the caller is connected through the Unix socket. */
+    final boolean isAtSocket;
+
     private final List<String> difference = new ArrayList<>();
     private final List<String> risks = new ArrayList<>();
     private String hashOfChanges = "";
+
+    Proposal(boolean isAtSocket) {
+        this.isAtSocket = isAtSocket;
+    }
 
     /**
      * Records that an entry is added, changed or removed. A removal is a risk, because the file may just be out of date.

@@ -5,6 +5,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.platform.config.application.ApplicationSchema;
 import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -75,8 +76,16 @@ final class SettingsDiff {
             node.forEachEntry((key, value) -> collect(value, Values.join(path, key), leaves));
         } else {
             for (int i = 0; i < node.size(); i++) {
-                collect(node.get(i), node.get(i).isValueNode() ? path : path + "[" + i + "]", leaves);
+                collect(node.get(i), pathOf(node.get(i), path, i), leaves);
             }
         }
+    }
+
+    /** The applications in a file go by their names, because removing one changes the positions of the others. */
+    private static String pathOf(JsonNode element, String list, int index) {
+        if (element.isValueNode()) {
+            return list;
+        }
+        return list.isEmpty() ? element.path(ApplicationSchema.NAME.name()).asText() : list + "[" + index + "]";
     }
 }
