@@ -69,7 +69,11 @@ final class GuardRule {
                     && offer.present()
                     && since == entry.timeMillis()
                     && offered.application().equals(entry.application());
-            return since > entry.timeMillis() || hasChangedInPlace;
+            // A route that the application has left still has the filter from then, which was never there beside the
+            // entry.
+            boolean returns = known.filter(former -> former.timeMillis() < entry.sinceMillis())
+                    .isPresent();
+            return (returns ? offered.timeMillis() : since) > entry.timeMillis() || hasChangedInPlace;
         }
         if (offered.layer() == Layer.OVERRIDE) {
             // Whoever moves a filter to the console sets it there first, and deletes the label afterwards.
