@@ -112,7 +112,8 @@ class LocalCaIT {
                   applications:
                     - {name: red, port: 3000, domains: [red.home.internal, "*.red.lan", red.example.com], password: "%2$s"}
                     - {name: admin, port: 3000, domains: open.lan, paths: /admin, password: "%2$s"}
-                    - {name: open, port: 3000, domains: [open.lan, public.lan]}
+                    - {name: open, port: 3000, domains: open.lan}
+                    - {name: other, port: 3000, domains: public.lan}
                     - {name: plain, port: 3000, domains: plain.lan, password: "%2$s", plain-http: true}
                 """.formatted(
                                 directory.resolve("state"), "anna:$2y$04$" + "a".repeat(53)))

@@ -211,6 +211,56 @@ class EditingTest {
     }
 
     @Test
+    void anOverrideForOnePathCapturesNoChangeOfTheWholeSitesProtection() throws Exception {
+        sites.save("site", "port: ORIGIN", "domains: a.test");
+        sites.call("PUT", "config/applications/site", "{'allow': '10.0.0.0/8', 'protected-paths': '/admin'}");
+        String override = override();
+
+        sites.balancer.command("add", "site", "--settings", "{\"password\": \"" + ANNA + "\"}");
+        assertThat(sites.stranger("a.test/")).isEqualTo(401);
+        set("{'password': '" + BOB + "'}");
+        assertThat(sites.anna("a.test/")).isEqualTo(401);
+        sites.balancer.command("add", "site", "--unset", "password");
+
+        assertThat(sites.stranger("a.test/")).isEqualTo(200);
+        assertThat(sites.stranger("a.test/admin")).isEqualTo(403);
+        assertThat(override()).isEqualTo(override);
+    }
+
+    @Test
+    void aTextIsRefusedBesideSettingsAndForAnUnknownApplication() throws Exception {
+        assertThat(send("PATCH", "application-settings/site", "{'text': 'compress: true'}")
+                        .body())
+                .contains("no application");
+        sites.save("site", "port: ORIGIN", "domains: a.test");
+
+        assertThat(send("PATCH", "application-settings/site", "{'text': 'port: 1', 'settings': {'allow': '::1'}}")
+                        .status())
+                .isEqualTo(422);
+    }
+
+    @Test
+    void aNewPasswordInTheOverrideAndANewTargetAreSavedTogether() throws Exception {
+        sites.save("site", "port: 1", "domains: a.test");
+        sites.call("PUT", "config/applications/site", "{'password': '" + BOB + "'}");
+
+        edit("site", "{'target': 'ORIGIN', 'settings': {'password': '" + ANNA + "'}}");
+
+        assertThat(sites.anna("a.test/")).isEqualTo(200);
+    }
+
+    @Test
+    void aNewDomainWithANewPasswordIsUndone() throws Exception {
+        sites.save("site", "port: ORIGIN", "domains: a.test", PASSWORD);
+        set("{'domains': 'b.test', 'password': '" + BOB + "'}");
+
+        sites.call("POST", lastUndo(), "");
+
+        assertThat(sites.anna("a.test/")).isEqualTo(200);
+        assertThat(sites.stranger("a.test/")).isEqualTo(401);
+    }
+
+    @Test
     void anEditOfTwoPlacesIsOneEventWhoseUndoTakesBackBoth() throws Exception {
         sites.save("site", "port: ORIGIN", "domains: a.test");
         sites.call("PUT", "config/applications/site", "{'password': '" + ANNA + "'}");

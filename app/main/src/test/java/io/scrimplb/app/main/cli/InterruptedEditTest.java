@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,7 +94,9 @@ class InterruptedEditTest {
     private void define(Direction direction) throws IOException {
         boolean isPrivate = direction == Direction.TO_PUBLIC;
         sites.call(
-                "PUT", "config/applications/site", isPrivate ? "{'allow': '192.0.2.1'}" : "{'allow': '127.0.0.0/8'}");
+                "PUT",
+                "config/applications/site",
+                isPrivate ? "{'allow': '192.0.2.1'}" : "{'allow': ['127.0.0.0/8', '192.0.2.1']}");
         sites.save("site", "port: " + port(isPrivate), "domains: a.test");
         stranger.start();
         await().until(() -> answers.contains(direction.before));
@@ -156,6 +159,38 @@ class InterruptedEditTest {
         AdminClient.Reply repeated = edit(direction);
         assertThat(repeated.ok()).as(repeated.body()).isTrue();
         assertThat(sites.stranger("a.test/")).isEqualTo(direction.after);
+    }
+
+    @Test
+    void aWiderListTakesEffectOnlyAfterThePrivateTargetIsGone() throws Exception {
+        define(Direction.TO_PUBLIC);
+
+        sites.call(
+                "PATCH",
+                "application-settings/site",
+                "{'target': '" + port(false) + "', 'settings': {'allow': ['192.0.2.1', '127.0.0.0/8']}}");
+
+        await().until(() -> answers.contains(PUBLIC_PAGE));
+    }
+
+    @Test
+    void anEditThatHasNoSafeOrderIsRefusedAndWorksInTwoSteps() throws Exception {
+        define(Direction.TO_PRIVATE);
+        String old = saved();
+        String settings = "'settings': {'allow': null, 'password': '" + OperatedSites.ANNA + "'}";
+        String target = "'target': '" + port(true) + "'";
+
+        var refusal = sites.balancer.send(
+                CommandedBalancer.ADMIN_TOKEN,
+                "PATCH",
+                "application-settings/site",
+                ("{" + target + ", " + settings + "}").replace('\'', '"'));
+
+        assertThat(refusal.body()).contains("two steps");
+        assertThat(saved()).isEqualTo(old);
+        sites.call("PATCH", "application-settings/site", "{" + settings + "}");
+        sites.call("PATCH", "application-settings/site", "{" + target + "}");
+        assertThat(sites.anna("a.test/")).isEqualTo(PRIVATE_PAGE);
     }
 
     /** The disk is put back to where it was after the first or the second write. */

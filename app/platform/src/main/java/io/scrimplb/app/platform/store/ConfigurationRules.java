@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.store;
 import io.scrimplb.app.model.application.Consent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Interprets and validates documents for the configuration store. Validation runs on the store's thread and must not
@@ -52,8 +53,8 @@ public interface ConfigurationRules {
         return Verdict.HARMLESS;
     }
 
-    /** Returns whether an edit would take protection from an application if nothing else changed. */
-    default boolean removesProtection(DocumentEdit edit) {
+    /** Returns whether one content of a document of settings lets in somebody whom another keeps out, if nothing else changes. */
+    default boolean admitsMore(DocumentKey key, Optional<String> content, Optional<String> other) {
         return false;
     }
 

@@ -338,15 +338,21 @@ public final class DocumentRules implements ConfigurationRules {
     }
 
     @Override
-    public boolean removesProtection(DocumentEdit edit) {
+    public boolean admitsMore(DocumentKey key, Optional<String> content, Optional<String> other) {
         SharedConfigReader.Result current = config.parsed();
-        return LossPrediction.of(
-                        settingsWith(current.config(), Set.of(), List.of()),
-                        settingsWith(with(current, Map.of(edit.key(), edit.textAfter())), Set.of(), List.of()),
-                        control.status().registry().definitions(),
-                        List.of(edit.key().name()))
-                .stream()
-                .anyMatch(loss -> !loss.protection().isEmpty());
+        return (saysPublic(content) && !saysPublic(other))
+                || !LossPrediction.of(
+                                settingsWith(with(current, Map.of(key, other)), Set.of(), List.of()),
+                                settingsWith(with(current, Map.of(key, content)), Set.of(), List.of()),
+                                control.status().registry().definitions(),
+                                List.of(key.name()))
+                        .isEmpty();
+    }
+
+    private static boolean saysPublic(Optional<String> content) {
+        return DocumentContent.read(content.orElse("{}"))
+                .path(SettingsSchema.PUBLIC.name())
+                .asBoolean();
     }
 
     private SharedConfig with(SharedConfigReader.Result current, Map<DocumentKey, Optional<String>> edits) {

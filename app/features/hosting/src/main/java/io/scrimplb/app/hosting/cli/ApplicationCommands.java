@@ -124,26 +124,27 @@ public final class ApplicationCommands {
             // Naming the key ends lost protection even if the application has had it all along.
             changes.put(AddOptions.PUBLIC, true);
         }
-        AdminClient.Reply reply = present.isEmpty()
-                ? send(
-                        process,
-                        "POST",
-                        LocalApplicationResources.PATH + options.consentQuery(),
-                        Json.text(new AddRequest(flag.text(), Optional.of(changes), Optional.empty())))
-                : send(
-                        process,
-                        "PATCH",
-                        settingsPath(flag.name()) + options.consentQuery(),
-                        Json.text(new EditResources.Request(
-                                Optional.of(flag.text().replaceFirst("^[^=]*=?", "")),
-                                Optional.of(changes),
-                                Optional.empty(),
-                                present.map(Settings::revision),
-                                options.unset(),
-                                false,
-                                true,
-                                false,
-                                Optional.empty())));
+        AdminClient.Reply reply =
+                present.filter(found -> !startsOwnProtection(found)).isEmpty()
+                        ? send(
+                                process,
+                                "POST",
+                                LocalApplicationResources.PATH + options.consentQuery(),
+                                Json.text(new AddRequest(flag.text(), Optional.of(changes), Optional.empty())))
+                        : send(
+                                process,
+                                "PATCH",
+                                settingsPath(flag.name()) + options.consentQuery(),
+                                Json.text(new EditResources.Request(
+                                        Optional.of(flag.text().replaceFirst("^[^=]*=?", "")),
+                                        Optional.of(changes),
+                                        Optional.empty(),
+                                        present.map(Settings::revision),
+                                        options.unset(),
+                                        false,
+                                        true,
+                                        false,
+                                        Optional.empty())));
         if (!reply.ok()) {
             throw failure(process, reply, name + (present.isEmpty() ? " was not added: " : " was not changed: "));
         }
@@ -166,6 +167,9 @@ public final class ApplicationCommands {
     /** Options that protect fewer paths than the definition does add to its protection, and so do not start from its lists. */
     private static ObjectNode keysToChange(Settings present, AddOptions options) {
         ObjectNode keys = present.settings().deepCopy();
+        if (startsOwnProtection(present)) {
+            return keys.remove(EverydayAccess.KEYS).without(ProtectedPaths.NAME);
+        }
         present.access()
                 .filter(access -> present.hasSharedAccess())
                 .filter(access -> !EverydayAccess.haveSamePaths(access.defined(), access.inForce())
@@ -173,6 +177,16 @@ public final class ApplicationCommands {
                                 options.protectedPathsAfter(access.inForce()), ProtectedPaths.in(access.defined())))
                 .ifPresent(access -> keys.remove(EverydayAccess.KEYS).setAll(access.overridingWithPaths()));
         return keys;
+    }
+
+    /** Whoever gives a site its first password means the whole site, although the override may limit something to a path. */
+    private static boolean startsOwnProtection(Settings present) {
+        return present.editable()
+                && present.hasSharedAccess()
+                && present.access()
+                        .filter(access -> !access.isOverridden()
+                                && !EverydayAccess.haveSamePaths(access.defined(), access.inForce()))
+                        .isPresent();
     }
 
     /** Says how the changed shared settings relate to the definition's own, and what is inherited. */

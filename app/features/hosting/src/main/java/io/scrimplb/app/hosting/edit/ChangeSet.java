@@ -1,6 +1,9 @@
 package io.scrimplb.app.hosting.edit;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.PlaceEdit;
 import java.util.HashSet;
@@ -8,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -56,6 +60,32 @@ public record ChangeSet(
         return documents.stream()
                 .filter(edit ->
                         edit.key().kind().equals(kind) && edit.key().name().equals(subject))
+                .findFirst();
+    }
+
+    /** Returns the keys of the document or file that defines an application before the edit, if the edit has that place. */
+    Optional<JsonNode> definitionBefore(String name) {
+        return definition(name, DocumentEdit::textBefore, FileEdit::before);
+    }
+
+    Optional<JsonNode> definitionAfter(String name) {
+        return definition(name, DocumentEdit::textAfter, FileEdit::after);
+    }
+
+    private Optional<JsonNode> definition(
+            String name,
+            Function<DocumentEdit, Optional<String>> ofDocument,
+            Function<FileEdit, ApplicationFile> ofFile) {
+        return Stream.concat(
+                        documents.stream()
+                                .filter(edit ->
+                                        edit.isDefinition() && edit.key().name().equals(name))
+                                .flatMap(edit -> ofDocument.apply(edit).stream())
+                                .map(DocumentContent::read),
+                        files.stream()
+                                .map(ofFile)
+                                .filter(file -> !file.endpoints(name).isEmpty())
+                                .flatMap(file -> file.keys(name).stream()))
                 .findFirst();
     }
 

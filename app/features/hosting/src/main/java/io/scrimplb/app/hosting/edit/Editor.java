@@ -6,7 +6,6 @@ import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.store.Configuration;
-import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.EditedDefinitions;
@@ -20,13 +19,13 @@ import io.scrimplb.membership.Placement;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -35,8 +34,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Saves every edit of application files and shared documents. Thread-safe; methods may block for several seconds.
  *
- * <p>An edit is checked as a whole, against one trial plan. Its places are then written in an order in which no
- * intermediate state lets in somebody whom both the old and the new state keep out. If a write fails, or the result is
+ * <p>An edit is checked as a whole, against one trial plan. Its places are then written in the {@link WriteOrder}.
+ * If a write fails, or the result is
  * not served, the writes are taken back in the opposite order. After a crash, the next start does that.
  */
 public final class Editor {
@@ -81,7 +80,9 @@ public final class Editor {
 
     /** Makes a dry run: throws what {@link #apply} would throw before it writes, and returns what would follow. */
     public Verdict check(ChangeSet edit) throws RefusedException, StoreException {
-        return check(edit, true);
+        Verdict verdict = check(edit, true);
+        var unused = inSafeOrder(edit);
+        return verdict;
     }
 
     private Verdict check(ChangeSet edit, boolean plans) throws RefusedException, StoreException {
@@ -149,9 +150,11 @@ public final class Editor {
     private Outcome run(ChangeSet edit, Author author) throws RefusedException, StoreException {
         Verdict verdict =
                 check(edit, edit.scrutiny() != Scrutiny.VALID || edit.writes().size() > 1);
-        List<PlaceEdit> order = inSafeOrder(edit);
-        List<PlaceEdit> writes =
-                order.stream().filter(Set.copyOf(edit.writes())::contains).toList();
+        List<List<PlaceEdit>> order = inSafeOrder(edit);
+        List<PlaceEdit> writes = order.stream()
+                .flatMap(List::stream)
+                .filter(Set.copyOf(edit.writes())::contains)
+                .toList();
         List<String> toClear = edit.removed().stream()
                 .filter(name -> documents
                         .filter(shared -> shared.cleaner().hasKeysToClear(name))
@@ -171,14 +174,11 @@ public final class Editor {
                 .toList();
         List<String> notes = new ArrayList<>(
                 edit.files().stream().flatMap(file -> file.notes().stream()).toList());
-        Optional<SaveResult> saved = Optional.empty();
+        Optional<SaveResult> saved;
         Optional<Placement> served;
         try {
             notes.addAll(directories.isEmpty() ? List.of() : files.allow(directories));
-            for (List<PlaceEdit> step : inSteps(order)) {
-                Optional<SaveResult> result = write(step, writer);
-                saved = result.isPresent() ? result : saved;
-            }
+            saved = write(order, writer, false);
             served = edit.scrutiny() == Scrutiny.SERVED ? awaitServed(edit, verdict, notes) : Optional.empty();
         } catch (RefusedException | StoreException e) {
             if (writes.size() > 1
@@ -218,68 +218,39 @@ public final class Editor {
                 Optional.of(record.id()).filter(id -> isUndoable));
     }
 
-    /**
-     * New protection comes before the definitions that need it, and protection is removed only after them. A definition
-     * that moves is written before it is deleted, so that a crash cannot lose it. A protected definition comes before
-     * an open one, which might otherwise serve its path.
-     */
-    private List<PlaceEdit> inSafeOrder(ChangeSet edit) {
-        List<PlaceEdit> places = new ArrayList<>(edit.files());
-        places.addAll(edit.documents());
-        Map<Integer, List<PlaceEdit>> byRank = places.stream()
-                .collect(Collectors.groupingBy(
-                        place -> places.size() > 1 ? rankOf(place) : 0, TreeMap::new, Collectors.toList()));
-        return byRank.values().stream().flatMap(List::stream).toList();
-    }
-
-    private int rankOf(PlaceEdit place) {
-        if (place instanceof DocumentEdit settings && !settings.isDefinition()) {
-            return documents.orElseThrow().rules().removesProtection(settings) ? 4 : 0;
-        }
-        boolean removes = place instanceof FileEdit file
-                ? !file.removed().isEmpty()
-                : place.textAfter().isEmpty();
-        if (removes) {
-            return 3;
-        }
-        return mayProtect(place) ? 1 : 2;
-    }
-
-    private static boolean mayProtect(PlaceEdit definition) {
-        return definition instanceof FileEdit file
-                ? file.after().applications().stream()
-                        .anyMatch(application ->
-                                !application.options().settings().accessHashes().isEmpty())
-                : Consent.KEYS.stream()
-                        .anyMatch(DocumentContent.read(definition.textAfter().orElseThrow())::has);
+    private List<List<PlaceEdit>> inSafeOrder(ChangeSet edit) throws RefusedException {
+        return new WriteOrder(edit, documents.map(SharedDocuments::rules)).groups();
     }
 
     /**
-     * Joins the files that follow each other into one step, and so the documents of one rank. Each step waits for a new
-     * plan, which would take minutes for a thousand single places.
+     * Writes each group once the one before it is in effect.
+     *
+     * @param goesOnUnsaved whether a document that is in effect, but on no disk, counts as written
+     * @return the result of the last write of a document
      */
-    private List<List<PlaceEdit>> inSteps(List<PlaceEdit> places) {
-        List<List<PlaceEdit>> steps = new ArrayList<>();
-        int previous = 0;
-        for (PlaceEdit place : places) {
-            int group = place instanceof FileEdit || places.size() == 1 ? -1 : rankOf(place);
-            if (steps.isEmpty() || group != previous) {
-                steps.add(new ArrayList<>());
+    private Optional<SaveResult> write(List<List<PlaceEdit>> groups, Author author, boolean goesOnUnsaved)
+            throws RefusedException, StoreException {
+        Optional<SaveResult> saved = Optional.empty();
+        for (Iterator<List<PlaceEdit>> each = groups.iterator(); each.hasNext(); ) {
+            List<PlaceEdit> group = each.next();
+            if (group.get(0) instanceof FileEdit) {
+                files.write(group.stream().map(FileEdit.class::cast).toList());
+                if (each.hasNext()) {
+                    inquiries.awaitRoutes();
+                }
+                continue;
             }
-            steps.get(steps.size() - 1).add(place);
-            previous = group;
+            try {
+                saved = Optional.of(documents
+                        .orElseThrow()
+                        .write(group.stream().map(DocumentEdit.class::cast).toList(), author));
+            } catch (StoreException e) {
+                if (!goesOnUnsaved || e.kind() != StoreException.Kind.UNSAVED) {
+                    throw e;
+                }
+            }
         }
-        return steps;
-    }
-
-    private Optional<SaveResult> write(List<PlaceEdit> step, Author author) throws RefusedException, StoreException {
-        if (step.get(0) instanceof DocumentEdit) {
-            return Optional.of(documents
-                    .orElseThrow()
-                    .write(step.stream().map(DocumentEdit.class::cast).toList(), author));
-        }
-        files.write(step.stream().map(FileEdit.class::cast).toList());
-        return Optional.empty();
+        return saved;
     }
 
     /** Returns where the edit's application is served, and adds to the notes. */
@@ -347,16 +318,8 @@ public final class Editor {
 
     /** Stops at the first failure, because the earlier writes may protect what is left of the later ones. */
     private void takeBack(UndoRecord record, Author author) throws RefusedException, StoreException {
-        for (List<PlaceEdit> step : inSteps(reversalOf(record).ofWritten())) {
-            try {
-                var unused = write(step, author);
-            } catch (StoreException e) {
-                // A disk that refuses this write has refused the one that it takes back, too.
-                if (e.kind() != StoreException.Kind.UNSAVED) {
-                    throw e;
-                }
-            }
-        }
+        // A disk that refuses these writes has refused those that they take back, too.
+        var unused = write(WriteOrder.byKind(reversalOf(record).ofWritten()), author, true);
     }
 
     /** Takes back the edits that a crash has interrupted between two writes. */

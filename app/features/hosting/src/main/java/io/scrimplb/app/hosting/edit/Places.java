@@ -142,6 +142,12 @@ public final class Places {
             throw new RefusedException("its target and its routes can be changed only where it is defined");
         }
         if (wanted.text().isPresent()) {
+            if (isNew) {
+                throw new RefusedException("there is no application with this name; add it first");
+            }
+            if (namesRoute || !wanted.settings().isEmpty()) {
+                throw new IllegalArgumentException("send either the whole text, or a target and settings");
+            }
             return planText(saved, wanted.text().get(), wanted, caller);
         }
         ObjectNode own = wanted.settings().deepCopy();
@@ -203,7 +209,7 @@ public final class Places {
         boolean isOfFilter = changes.has("password")
                 && access.defined().has("password")
                 && saved.keys().filter(keys -> !keys.has("password")).isPresent();
-        boolean touchesOverride = EverydayAccess.hasKey(access.overriding())
+        boolean touchesOverride = saved.hasSharedAccess()
                 && (changes.has(ProtectedPaths.NAME)
                         || !EverydayAccess.haveSamePaths(access.defined(), access.inForce())
                         || EverydayAccess.KEYS.stream()

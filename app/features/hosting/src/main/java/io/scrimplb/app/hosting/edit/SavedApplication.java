@@ -82,10 +82,16 @@ public record SavedApplication(
         return file.map(ApplicationFile::text).orElseGet(() -> keys.isEmpty() ? "" : DocumentEditor.yaml(keys));
     }
 
-    /** Returns whether the override has a say in the password, the login or the allow list. */
+    /**
+     * Returns whether the password, the login and the allow list are edited as the override puts them in force. An override
+     * that merely adds protection for other paths does not hide the definition's own.
+     */
     public boolean hasSharedAccess() {
-        return access.filter(
-                        keys -> !isEditable() || !keys.replaced().isEmpty() || EverydayAccess.hasKey(keys.overriding()))
+        return access.filter(keys -> !isEditable()
+                        || keys.isOverridden()
+                        || (EverydayAccess.hasKey(keys.overriding())
+                                && (!EverydayAccess.hasKey(keys.defined())
+                                        || EverydayAccess.haveSamePaths(keys.defined(), keys.inForce()))))
                 .isPresent();
     }
 
@@ -95,7 +101,7 @@ public record SavedApplication(
         if (!isEditable() && definitionSaysPublic()) {
             settings.put(SettingsSchema.PUBLIC.name(), true);
         }
-        settings.setAll(override().remove(UNLISTED));
+        settings.setAll(override().remove(UNLISTED).remove(AccessOverride.KEYS));
         if (hasSharedAccess()) {
             settings.remove(AccessOverride.KEYS)
                     .setAll(access.orElseThrow().inForce().deepCopy());

@@ -37,7 +37,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     patch:
       summary: >-
-        Add or change an application, as the console does. Each key is saved where its value in force comes from. All
+        Add or change an application, as the console does. Each key is saved where its value in `settings` comes from. All
         places change, or none does
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
