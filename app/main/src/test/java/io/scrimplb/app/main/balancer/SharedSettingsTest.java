@@ -347,6 +347,10 @@ final class SharedSettingsTest {
         first.admin(drop, "").json();
         awaitNoSite(first);
         awaitNoProblem(first, "settings-of-former-machine");
+        assertThat(first.admin("GET /api/v1/events", "").json().path("events"))
+                .filteredOn(event -> event.path("message").asText().equals("stripped of its settings by admin"))
+                .extracting(event -> event.path("label").asText())
+                .containsExactly("second");
     }
 
     @Test

@@ -65,6 +65,8 @@ final class ChangeEventsTest {
             "CertificateResourcesTest",
             "POST application-settings/{name}/share",
             "EditingTest",
+            "DELETE load-balancers/{name}/settings",
+            "SharedSettingsTest",
             "PUT log-level",
             "LogLevelTest",
             "DELETE log-level",
