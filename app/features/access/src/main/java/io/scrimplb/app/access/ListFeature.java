@@ -60,6 +60,7 @@ final class ListFeature implements Feature, BalancerExtension {
                 () -> AllowedDirs.unrestricted(
                                 balancer.config().loaded().config().backend().allowedDirs())
                         .with(new AddedDirs(balancer.files().path("")).read()),
+                balancer.config()::authorOfList,
                 MemoryPlan.applicationHeapBytes() / 2,
                 heapBytes -> {
                     balancer.proxy().memory().reserveForLists(heapBytes);

@@ -42,6 +42,7 @@ final class BalancerEditing implements Feature {
                 () -> balancer.control().status().registry(),
                 this::definitions,
                 () -> balancer.settings().defaults().with(balancer.config().shared()),
+                () -> balancer.clusterSettings().byMachine(),
                 () -> balancer.roster().present().size()
                                 + balancer.roster().away().size()
                         < 2);

@@ -121,6 +121,12 @@ final class MemberCommands {
             context.out()
                     .println("Revoked " + done.revoked() + ": "
                             + ProcessApi.bind(answer, ReplicatedReply.class).message());
+            for (String machine : done.settingsRemainOf()) {
+                context.out()
+                        .println("The settings in the configuration of " + machine + " stay in force, including any"
+                                + " operators, passwords and webhooks. Add those that you need to another load"
+                                + " balancer's file, and then run 'scrimp config drop-settings " + machine + "'.");
+            }
             return done.rotated() ? awaitRotation(process) : ExitCode.OK;
         });
     }

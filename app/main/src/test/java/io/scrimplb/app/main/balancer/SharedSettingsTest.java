@@ -16,10 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -255,6 +258,143 @@ final class SharedSettingsTest {
 
         first.reload(site.replace("KEY", "public: true,"));
         awaitStatus(second, 200);
+    }
+
+    private static String siteFor(String... users) {
+        String list = Stream.of(users)
+                .map(user -> "'" + user + ":" + HASH.substring(1))
+                .collect(Collectors.joining(", "));
+        return SITE.replace("filters", "password: [" + list + "], filters");
+    }
+
+    private void awaitOnBoth(String user, int status) {
+        String header = "Authorization: Basic "
+                + Base64.getEncoder().encodeToString((user + ":secret").getBytes(StandardCharsets.UTF_8));
+        for (InProcessBalancer balancer : List.of(first, second)) {
+            await().untilAsserted(() -> assertThat(
+                            balancer.plain(HOST, "GET /", header).status())
+                    .as(user)
+                    .isEqualTo(status));
+        }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void deletingAnOutdatedCopyOfAProtectedSiteLeavesTheLatestInForce() throws Exception {
+        startBoth(siteFor("anna", "bob"), siteFor("anna", "bob"));
+        first.reload(siteFor("anna"));
+        awaitProblem(second, "second keeps outdated settings in force");
+        awaitStatus(second, 503);
+        // The outdated copy now has the newer file.
+        second.reload(siteFor("anna", "bob") + ", auto-ban: {failures: 700}");
+        awaitStatus(first, 503);
+
+        second.reload("");
+
+        awaitOnBoth("anna", 200);
+        awaitOnBoth("bob", 401);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void deletingAnOutdatedCopyDoesNotRenewTheKeyPublic() throws Exception {
+        startBoth("", siteFor("anna"));
+        first.reload(SITE.replace("filters", "public: true, filters"));
+        awaitProblem(second, "second keeps outdated settings in force");
+        second.reload(siteFor("anna") + ", auto-ban: {failures: 700}");
+        awaitStatus(second, 401);
+
+        second.reload(ANNA);
+
+        await().until(() -> admits(first, "anna"));
+        awaitOnBoth("anna", 503);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void deletingTheLatestCopyReadmitsNobodyUntilTheOtherFileIsSavedOnItsMachine() throws Exception {
+        startBoth("", siteFor("anna", "bob"));
+        awaitOnBoth("bob", 200);
+        first.reload(siteFor("anna"));
+        awaitStatus(second, 503);
+
+        first.reload("");
+
+        awaitOnBoth("bob", 503);
+        awaitProblem(first, "touch " + directory.resolve("second/lb.yaml") + "' and 'scrimp reload' on second.");
+        assertThat(problems(first)).doesNotContainPattern("and 'scrimp reload' on (?!second)");
+        second.reload(siteFor("anna", "bob"));
+        awaitOnBoth("bob", 200);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aMissingListOfAnotherLoadBalancerIsReportedAndClosesOnlyAnAllowList() throws Exception {
+        Path list = directory.resolve("list.txt");
+        startBoth(SITE, "");
+
+        second.write("filters: [{deny: 'file:" + list + "'}]");
+        assertThat(second.admin("POST /api/v1/reload", "").body())
+                .startsWith("reloaded")
+                .contains("copy " + list + " to the other load balancers");
+        awaitProblem(first, "Copy " + list + " from second");
+        assertThat(first.plain(HOST, "GET /").status()).isEqualTo(200);
+        awaitStatus(second, 503);
+        assertThat(second.admin("POST /api/v1/reload", "").body().strip()).isEqualTo("reloaded");
+
+        second.write("allow: 'file:" + list + "'");
+        assertThat(second.admin("POST /api/v1/reload", "").body()).contains("copy " + list);
+        awaitStatus(first, 503);
+
+        Files.writeString(list, "127.0.0.1\n");
+        awaitStatus(first, 200);
+        awaitNoProblem(first, "list-not-copied");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void removingAUserNamesEachLoadBalancerWhoseSettingsAdmitThem() throws Exception {
+        startBoth(ANNA + ", " + siteFor("anna"), ANNA_AND_BOB + ", " + siteFor("anna", "carl"));
+
+        await().untilAsserted(() -> assertThat(failuresOfRemoving("bob"))
+                .containsExactly("edit 'console' in the configuration of second, and run 'scrimp reload' there"));
+        assertThat(failuresOfRemoving("carl")).singleElement().asString().contains("static-backends/shop", "second");
+        assertThat(failuresOfRemoving("dora")).isEmpty();
+        assertThat(failuresOfRemoving("anna"))
+                .filteredOn(line -> line.contains("'console'"))
+                .hasSize(2);
+    }
+
+    private List<String> failuresOfRemoving(String user) throws IOException {
+        return first.admin("DELETE /api/v1/users/" + user, "")
+                .json()
+                .path("failures")
+                .valueStream()
+                .map(JsonNode::asText)
+                .toList();
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void droppingAnAccessFilterForAllApplicationsOpensNothingUntilTheOperatorSaysSo() throws Exception {
+        startBoth(SITE, ALLOW + ANNA);
+        awaitStatus(first, 403);
+        second.close();
+
+        JsonNode revoked =
+                first.admin("POST /api/v1/revocations", "{'name': 'second'}").json();
+        await().untilAsserted(() -> assertThat(failuresOfRemoving("anna"))
+                .singleElement()
+                .asString()
+                .contains("scrimp config drop-settings second"));
+        assertThat(revoked.path("settings-remain-of"))
+                .extracting(JsonNode::asText)
+                .containsExactly("second");
+
+        first.admin("DELETE /api/v1/load-balancers/second/settings", "").json();
+        awaitStatus(first, 503);
+        reopenDefaults(first);
+        awaitStatus(first, 200);
     }
 
     @Test

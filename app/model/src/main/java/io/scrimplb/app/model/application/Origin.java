@@ -3,6 +3,7 @@ package io.scrimplb.app.model.application;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * @param configMillis the time of the configuration file that holds those settings, or 0 if there is none
  * @param attribution where its access filters come from; empty if the source has set all of them itself
  * @param endings the protection that the operator has ended at this source
+ * @param author the load balancer whose configuration has the definition, if this one has adopted it. Never sent or saved
  */
 public record Origin(
         Kind kind,
@@ -30,7 +32,8 @@ public record Origin(
         @JsonInclude(NON_EMPTY) List<OuterSetting> consulted,
         @JsonInclude(NON_DEFAULT) long configMillis,
         Optional<Attribution> attribution,
-        @JsonInclude(NON_EMPTY) List<Ending> endings) {
+        @JsonInclude(NON_EMPTY) List<Ending> endings,
+        @JsonIgnore Optional<String> author) {
     public static final Origin UNKNOWN = new Origin(Kind.CONFIGURATION, "", 0);
 
     /** The kinds of sources, in order of precedence. */
@@ -68,11 +71,20 @@ public record Origin(
     }
 
     public Origin(Kind kind, String id, long timeMillis) {
-        this(kind, id, timeMillis, List.of(), List.of(), 0, Optional.empty(), List.of());
+        this(kind, id, timeMillis, List.of(), List.of(), 0, Optional.empty(), List.of(), Optional.empty());
+    }
+
+    public Origin withTimeMillis(long millis) {
+        return new Origin(kind, id, millis, protectedBy, consulted, configMillis, attribution, endings, author);
+    }
+
+    public Origin withAuthor(String machine) {
+        return new Origin(
+                kind, id, timeMillis, protectedBy, consulted, configMillis, attribution, endings, Optional.of(machine));
     }
 
     public Origin withConfigMillis(long millis) {
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis, attribution, endings);
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, millis, attribution, endings, author);
     }
 
     /** Returns a copy that has the given time wherever it refers to the configuration file. */
@@ -85,7 +97,8 @@ public record Origin(
                 consulted,
                 consulted.contains(OuterSetting.CONFIGURATION_FILE) ? millis : configMillis,
                 attribution,
-                endings);
+                endings,
+                author);
     }
 
     /** Returns a copy that records that a setting was present, and whether it added access filters. */
@@ -101,11 +114,13 @@ public record Origin(
                 Stream.concat(consulted.stream(), Stream.of(setting)).toList(),
                 configMillis,
                 attribution,
-                endings);
+                endings,
+                author);
     }
 
     public Origin withAttribution(Attribution filters) {
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, Optional.of(filters), endings);
+        return new Origin(
+                kind, id, timeMillis, protectedBy, consulted, configMillis, Optional.of(filters), endings, author);
     }
 
     /** Returns a copy that records which filters a definition keeps from its entry in the configuration file. */
@@ -117,7 +132,7 @@ public record Origin(
 
     public Origin withEndings(List<Ending> given) {
         List<Ending> all = given.stream().filter(ending -> !ending.isEmpty()).toList();
-        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, attribution, all);
+        return new Origin(kind, id, timeMillis, protectedBy, consulted, configMillis, attribution, all, author);
     }
 
     /** Returns the time of the configuration file if that holds the filter with the given hash, or else 0. */

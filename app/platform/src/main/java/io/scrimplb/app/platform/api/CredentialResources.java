@@ -47,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -140,8 +141,9 @@ public final class CredentialResources {
      * The response to a revocation.
      *
      * @param rotated whether the cluster secret was rotated because the revoked member knew it
+     * @param settingsRemainOf the revoked load balancers whose settings stay in force until they are dropped
      */
-    public record Revoked(String revoked, boolean rotated) {}
+    public record Revoked(String revoked, boolean rotated, List<String> settingsRemainOf) {}
 
     private final AccessControl access;
     private final ConfigStore store;
@@ -150,11 +152,13 @@ public final class CredentialResources {
     private final Supplier<Set<String>> ownHosts;
     private final Supplier<Set<String>> trustedHosts;
     private final Supplier<CompletableFuture<?>> inForce;
+    private final Predicate<String> hasSettings;
 
     /**
      * @param ownHosts the hosts of this load balancer's own applications
      * @param trustedHosts the hosts that an invitation may name. Whoever controls their DNS can keep a machine from joining
      * @param inForce returns a future that completes when the routes reflect all revocations so far
+     * @param hasSettings tells whether the load balancer of a name has shared any setting
      */
     public CredentialResources(
             AccessControl access,
@@ -163,7 +167,9 @@ public final class CredentialResources {
             CertificateRegistry certificates,
             Supplier<Set<String>> ownHosts,
             Supplier<Set<String>> trustedHosts,
-            Supplier<CompletableFuture<?>> inForce) {
+            Supplier<CompletableFuture<?>> inForce,
+            Predicate<String> hasSettings) {
+        this.hasSettings = hasSettings;
         this.inForce = inForce;
         this.access = access;
         this.store = store;
@@ -425,8 +431,9 @@ public final class CredentialResources {
         AccessControl.Revoked revoked = done.result();
         revoked.freedNames()
                 .forEach(machine -> endDrain(machine, request.caller().author()));
+        List<String> authors = revoked.freedNames().stream().filter(hasSettings).toList();
         return CompletableFuture.completedFuture(
-                ReplicatedReply.of(done.replication(), new Revoked(revoked.what(), revoked.rotated()))
+                ReplicatedReply.of(done.replication(), new Revoked(revoked.what(), revoked.rotated(), authors))
                         .withChange(revoked(revoked)));
     }
 

@@ -179,7 +179,8 @@ public final class AdoptedSettings {
 
     private Stream<Application> staticBackends() {
         Map<String, Origin> origins = new HashMap<>();
-        adopted.forEach(offer -> origins.put(offer.name(), offer.origin().orElse(Origin.UNKNOWN)));
+        adopted.forEach(offer ->
+                origins.put(offer.name(), offer.origin().orElse(Origin.UNKNOWN).withAuthor(offer.machine())));
         return merged.root().need(LoadBalancerSchema.STATIC_BACKENDS).stream().flatMap(backend -> {
             String name = ApplicationVersion.nameIn(backend.need(ApplicationSchema.NAME));
             return Stream.ofNullable(origins.get(ClusterSettings.nameOf(ClusterSettings.STATIC_BACKENDS, name)))

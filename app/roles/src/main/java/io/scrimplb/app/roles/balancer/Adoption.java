@@ -43,6 +43,7 @@ final class Adoption {
     private final List<Offered> certificates = new ArrayList<>();
     private final List<Problem> problems = new ArrayList<>();
     private final LoadedConfig merged;
+    private final Map<String, String> listAuthors;
 
     /** @param network see {@link PublishedSettings#network} */
     Adoption(LoadedConfig own, List<Offered> offers, Optional<String> network) {
@@ -68,6 +69,7 @@ final class Adoption {
             taken.remove(name);
         }
         this.merged = bound.isEmpty() ? all : merge();
+        this.listAuthors = taken.isEmpty() ? Map.of() : ListFiles.adopted(own, merged);
     }
 
     private LoadedConfig merge() {
@@ -153,6 +155,10 @@ final class Adoption {
     Optional<JsonNode> adoptedValue(String setting) {
         return Optional.ofNullable(taken.get(setting))
                 .map(offered -> offered.setting().value());
+    }
+
+    Optional<String> authorOfList(String file) {
+        return Optional.ofNullable(listAuthors.get(file));
     }
 
     boolean isAdopted(Application backend) {

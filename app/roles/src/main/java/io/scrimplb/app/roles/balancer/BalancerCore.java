@@ -377,7 +377,8 @@ public final class BalancerCore {
                     certificates,
                     () -> control.status().registry().ownHosts(),
                     () -> control.status().registry().trustedHosts(),
-                    () -> control.change(known -> false));
+                    () -> control.change(known -> false),
+                    machine -> clusterSettings().hasSettingsOf(machine));
             to.addResources(api.resources());
             revocations.begin(registry);
         });
@@ -490,12 +491,14 @@ public final class BalancerCore {
 
     /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
+        LoadedConfig before = config.own();
         Reload result = reloads.reload(
                 proxy.openAddresses(), fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
         clusterSettings.publish();
         extensions.forEach(BalancerExtension::settingsAdopted);
-        return result.withApplicationFiles(Optional.of(files), config.loaded());
+        return result.withApplicationFiles(Optional.of(files), config.loaded())
+                .withWarnings(clusterSettings.warningsAbout(before, result.changed()));
     }
 
     /** Puts settings into effect that have come from another load balancer. May block on DNS lookups. */

@@ -45,6 +45,15 @@ record PublishedSettings(
             return ClusterSettings.keyOf(name).equals(ClusterSettings.CERTIFICATES);
         }
 
+        /** Returns a copy whose origin has at least the given time. */
+        Setting notBefore(long millis) {
+            return new Setting(
+                    name,
+                    value,
+                    changedMillis,
+                    origin.map(known -> known.withTimeMillis(Math.max(known.timeMillis(), millis))));
+        }
+
         /** Omits the value, which may be secret. */
         @Override
         public String toString() {

@@ -10,6 +10,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,39 @@ final class SettingsChoice {
     /** Returns the leading version of each setting that other load balancers have. */
     List<Offered> offers() {
         return List.copyOf(leading.values());
+    }
+
+    /** Like {@link #offers()}, with the times of the {@link #successors}. */
+    List<Offered> offers(Map<Setting, Long> successors) {
+        return leading.values().stream()
+                .map(offered -> new Offered(
+                        offered.author(), offered.setting().notBefore(successors.getOrDefault(offered.setting(), 0L))))
+                .toList();
+    }
+
+    boolean leads(Setting setting) {
+        Offered offered = leading.get(setting.name());
+        return offered != null && offered.setting().equals(setting);
+    }
+
+    /**
+     * Returns the static backends that take the place of outdated copies which this load balancer has deleted, each with a
+     * time just after that of the copy's file. That file may have been saved last, and a guard would then hold back the
+     * latest edit. The key {@code public} must not become newer in this way.
+     */
+    Map<Setting, Long> successors(PublishedSettings former, PublishedSettings next) {
+        Set<String> kept = next.byName().keySet();
+        Map<Setting, Long> successors = new HashMap<>();
+        for (Setting copy : former.settings()) {
+            if (!kept.contains(copy.name()) && copy.origin().isPresent()) {
+                laterThan(copy)
+                        .map(Offered::setting)
+                        .filter(later -> later.value().findValues("public").isEmpty())
+                        .ifPresent(later ->
+                                successors.put(later, copy.origin().get().timeMillis() + 1));
+            }
+        }
+        return successors;
     }
 
     /** Returns the settings that this load balancer has removed, although another one still has a copy that is not newer. */

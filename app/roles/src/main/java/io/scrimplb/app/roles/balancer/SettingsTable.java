@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
@@ -12,7 +13,9 @@ import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.config.ClusterSettings;
+import io.scrimplb.app.platform.config.MachineSettings;
 import io.scrimplb.app.platform.config.file.SourceFile;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Codec;
@@ -35,6 +38,8 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Publishes the {@link ClusterSettings} of this load balancer's own configuration, and passes those of the others to
@@ -107,6 +113,9 @@ public final class SettingsTable implements Feature {
     private volatile boolean awaitsFilters;
 
     private volatile boolean wasUpgraded;
+
+    /** See {@link SettingsChoice#successors}. The guards keep the outcome, so it is not saved. Used on the worker. */
+    private final Map<PublishedSettings.Setting, Long> successors = new HashMap<>();
 
     /** @param id identifies this load balancer and its disk */
     SettingsTable(String id, BalancerCore balancer, CertificateFileWatcher certificateFiles) {
@@ -182,6 +191,45 @@ public final class SettingsTable implements Feature {
                 worker.submit(this::update).thenCompose(sent -> sent).thenApply(sent -> true), WAIT, false);
     }
 
+    /** Returns what the other load balancers need after a reload that has changed the given keys. */
+    List<String> warningsAbout(LoadedConfig before, List<String> changedKeys) {
+        LoadedConfig own = balancer.config().own();
+        boolean hasPeers =
+                balancer.roster().present().size() + balancer.roster().away().size() > 1;
+        return hasPeers && !changedKeys.stream().allMatch(own.clusterSettings()::isLocal)
+                ? ListFiles.warning(before, own).stream().toList()
+                : List.of();
+    }
+
+    /** Returns the settings in the configuration of each load balancer, except those that another one keeps to itself. */
+    public List<MachineSettings> byMachine() {
+        Map<String, JsonNode> own = new LinkedHashMap<>();
+        balancer.config()
+                .own()
+                .clusterSettings()
+                .values()
+                .forEach((name, value) -> own.put(name, ConfigJson.toJson(value)));
+        Stream<MachineSettings> others = published.values().stream()
+                .filter(entry -> !entry.id().equals(id))
+                .sorted(Comparator.comparing(PublishedSettings::machine))
+                .map(entry -> new MachineSettings(
+                        entry.machine(),
+                        hasLeft(entry) ? MachineSettings.Author.FORMER : MachineSettings.Author.PEER,
+                        values(entry)));
+        return Stream.concat(
+                        Stream.of(new MachineSettings(balancer.identity().name(), MachineSettings.Author.SELF, own)),
+                        others)
+                .toList();
+    }
+
+    /** Returns whether another load balancer of the given name has published any setting. */
+    boolean hasSettingsOf(String machine) {
+        return published.values().stream()
+                .anyMatch(entry -> !entry.id().equals(id)
+                        && entry.machine().equals(machine)
+                        && !entry.settings().isEmpty());
+    }
+
     /** Waits briefly until the settings of the load balancers that have just joined are in use. */
     public void awaitArrival() {
         var limit = new TimeLimit(WAIT);
@@ -223,9 +271,11 @@ public final class SettingsTable implements Feature {
                     ? former.confirmedBy(author(process))
                     : wanted.withRemovals(
                             next.removalsSince(former, present, balancer.clock().millis()));
+            successors.putAll(next.successors(former, entry));
             sent = entry.equals(former) ? sent : put(List.of(entry));
         }
-        if (balancer.config().adopt(next.offers())) {
+        successors.keySet().removeIf(setting -> !next.leads(setting));
+        if (balancer.config().adopt(next.offers(successors))) {
             balancer.useAdoptedSettings();
         }
         choice = Optional.of(next);

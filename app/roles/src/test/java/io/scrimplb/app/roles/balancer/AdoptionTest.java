@@ -102,8 +102,8 @@ final class AdoptionTest {
 
         List<Application> adopted = settings(adoption).staticBackends();
         assertThat(adopted).extracting(Application::name).containsExactly("nas", "local");
-        assertThat(adopted.get(0))
-                .isEqualTo(theirs.config().loadBalancer().staticBackends().get(0));
+        Application nas = theirs.config().loadBalancer().staticBackends().get(0);
+        assertThat(adopted.get(0)).isEqualTo(nas.withOrigin(nas.origin().withAuthor("a")));
         assertThat(adoption.isRemote(adopted.get(1))).isTrue();
         assertThat(adoption.problems())
                 .singleElement()

@@ -70,6 +70,7 @@ public record Definition(Application application, Source source, List<InetSocket
     /** Returns where to find the definition, for messages. */
     public String place() {
         String definedIn = application.options().definedIn();
-        return definedIn.isEmpty() ? source.displayName() : source.displayName() + " (" + definedIn + ")";
+        String machine = application.origin().author().orElse(source.displayName());
+        return definedIn.isEmpty() ? machine : machine + " (" + definedIn + ")";
     }
 }

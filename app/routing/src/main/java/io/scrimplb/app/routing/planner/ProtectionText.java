@@ -75,7 +75,8 @@ final class ProtectionText {
         boolean needsReload =
                 origin.kind() == Origin.Kind.CONFIGURATION && origin.id().startsWith("/");
         return needsReload || origin.kind() == Origin.Kind.FILE
-                ? olderFile(origin.id(), definition.source().machine(), needsReload)
+                ? olderFile(
+                        origin.id(), origin.author().orElse(definition.source().machine()), needsReload)
                 : " It is older than the definition that was served.";
     }
 

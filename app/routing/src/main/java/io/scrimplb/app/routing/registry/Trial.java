@@ -122,7 +122,8 @@ public final class Trial {
                         origin.consulted(),
                         origin.configMillis(),
                         origin.attribution(),
-                        application.origin().endings()));
+                        application.origin().endings(),
+                        Optional.empty()));
         definitions.add(new Definition(saved, answer.requester()));
         wanted.add(new Wanted(application, answer));
         return this;

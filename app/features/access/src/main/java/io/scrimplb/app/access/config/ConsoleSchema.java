@@ -127,7 +127,8 @@ public final class ConsoleSchema implements ConfigSection {
 
     private static Optional<String> loginFault(Values console, Optional<LoginConfig> login, boolean hasRules) {
         if (login.isEmpty()) {
-            return Optional.of("is not defined in 'logins'; add it there, or correct the name");
+            return Optional.of("is not defined in 'logins'; add it there, or correct the name. If another load balancer"
+                    + " has the login, move 'console' to its file");
         }
         if (!console.is(DOMAIN, login.get()::covers)) {
             return Optional.of("this login can be used only if its 'domains' include the console's domain; set"

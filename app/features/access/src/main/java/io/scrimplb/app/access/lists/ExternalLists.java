@@ -41,6 +41,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -52,7 +53,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held.
  *
  * <p>A faulty file or name protects more, never less. An allow list admits only the networks that can be read or
- * resolved now, and a deny list refuses these as well as its last good contents.
+ * resolved now, and a deny list refuses these as well as its last good contents. The exception is a file in
+ * {@code deny} that another load balancer's settings name, and that has never been read here. It refuses nobody, so that a
+ * reload there does not take this load balancer down.
  */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -99,6 +102,10 @@ public final class ExternalLists implements AutoCloseable {
     }
 
     private record Name(Kind kind, String entry) {
+        String path() {
+            return entry.substring(ClientListSpec.FILE_PREFIX.length());
+        }
+
         /** Returns the name of the file that holds the last good contents. */
         String savedAs() {
             return UUID.nameUUIDFromBytes(entry.getBytes(StandardCharsets.UTF_8)) + SAVED_SUFFIX;
@@ -114,6 +121,7 @@ public final class ExternalLists implements AutoCloseable {
     private final HostLookup lookup;
     private final StateDirectory saved;
     private final Supplier<AllowedDirs> allowedDirs;
+    private final Function<String, Optional<String>> authors;
     private final long heapBytes;
     private final LongConsumer changed;
     private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
@@ -128,6 +136,7 @@ public final class ExternalLists implements AutoCloseable {
      * @param loaders runs each task on a thread of its own
      * @param saved holds the last good contents of each list for the next process
      * @param allowedDirs other users may write to these directories, so symbolic links must not lead out of them
+     * @param authors returns the load balancer that has named a file, if it is another one
      * @param heapBytes the heap for all files together; an update briefly needs up to the same amount again
      * @param changed receives the heap in use after each change, and must arrange for another call of {@link #bind}
      */
@@ -137,6 +146,7 @@ public final class ExternalLists implements AutoCloseable {
             HostLookup lookup,
             StateDirectory saved,
             Supplier<AllowedDirs> allowedDirs,
+            Function<String, Optional<String>> authors,
             long heapBytes,
             LongConsumer changed) {
         this.timer = timer;
@@ -144,6 +154,7 @@ public final class ExternalLists implements AutoCloseable {
         this.lookup = lookup;
         this.saved = saved;
         this.allowedDirs = allowedDirs;
+        this.authors = authors;
         this.heapBytes = heapBytes;
         this.changed = changed;
         timer.repeat(TICK, this::startDueUpdates);
@@ -393,7 +404,7 @@ public final class ExternalLists implements AutoCloseable {
             WatchedList list, @Nullable NetworkSet ifUnreadable) implements AllowFilter.ExternalList {
         @Override
         public @Nullable NetworkSet networks() {
-            NetworkSet present = list.networks() == null ? null : list.listed;
+            NetworkSet present = list.awaited || list.networks == null ? null : list.listed;
             return present == null ? ifUnreadable : present;
         }
 
@@ -422,6 +433,9 @@ public final class ExternalLists implements AutoCloseable {
 
         /** The networks that it has now, or null if it cannot be read. Usually the same set as {@code networks}. */
         volatile @Nullable NetworkSet listed;
+
+        /** The load balancer that has named the file, if it is another one. */
+        volatile Optional<String> author = Optional.empty();
 
         volatile @Nullable Problem problem;
         volatile boolean attempted;
@@ -452,7 +466,11 @@ public final class ExternalLists implements AutoCloseable {
         @Override
         public @Nullable NetworkSet networks() {
             // A saved copy may be out of date, so it is used only after the wait has ended.
-            return awaited ? null : networks;
+            if (awaited) {
+                return null;
+            }
+            NetworkSet good = networks;
+            return good == null && author.isPresent() ? NetworkSet.NONE : good;
         }
 
         @Override
@@ -486,6 +504,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         void forget() {
+            author = Optional.empty();
             networks = null;
             listed = null;
         }
@@ -503,7 +522,8 @@ public final class ExternalLists implements AutoCloseable {
         void update() {
             try {
                 if (name.kind() == Kind.FILE) {
-                    pollFile(PathText.parse(name.entry().substring(ClientListSpec.FILE_PREFIX.length())));
+                    author = authors.apply(name.path());
+                    pollFile(PathText.parse(name.path()));
                 } else {
                     resolve();
                 }
@@ -670,12 +690,19 @@ public final class ExternalLists implements AutoCloseable {
 
         private void fail(String reason) {
             restoreIfPending();
-            Problem next = (networks == null ? AccessProblem.LIST_UNAVAILABLE : AccessProblem.LIST_OUTDATED)
-                    .about(toString(), arg("reason", reason));
+            Problem next = networks == null
+                    ? unavailable(reason)
+                    : AccessProblem.LIST_OUTDATED.about(toString(), arg("reason", reason));
             if (!next.equals(problem)) {
                 warn(next.message());
             }
             problem = next;
+        }
+
+        private Problem unavailable(String reason) {
+            return author.map(other -> AccessProblem.LIST_NOT_COPIED.about(
+                            UntrustedText.printable(name.path()), arg("other", other), arg("reason", reason)))
+                    .orElseGet(() -> AccessProblem.LIST_UNAVAILABLE.about(toString(), arg("reason", reason)));
         }
 
         @Override

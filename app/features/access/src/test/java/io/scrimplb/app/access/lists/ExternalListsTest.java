@@ -60,6 +60,7 @@ class ExternalListsTest {
     private volatile long reserved;
     private volatile boolean updatesHang;
     private volatile Runnable onChange = () -> {};
+    private volatile String author;
     private ExternalLists lists;
     private ProxySpec bound = ProxySpec.empty();
 
@@ -72,6 +73,7 @@ class ExternalListsTest {
                 this::resolve,
                 new StateDirectory(directory.resolve("state")),
                 () -> AllowedDirs.unrestricted(List.of(directory)),
+                file -> Optional.ofNullable(author),
                 HEAP_BYTES,
                 bytes -> {
                     reserved = bytes;
@@ -102,6 +104,19 @@ class ExternalListsTest {
         bind();
         poll(30);
         assertThat(directory.resolve("state")).isEmptyDirectory();
+    }
+
+    @Test
+    void theDenyListOfAnotherLoadBalancerRefusesNobodyUntilItIsCopied() throws Exception {
+        author = "lb1";
+        bind(new DenySpec(List.of("file:" + directory.resolve("list"))));
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1", "10.0.0.2");
+        assertThat(lists.problems().toString()).contains("lb1");
+
+        write("10.0.0.1\n");
+        poll(2);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+        assertThat(lists.problems()).isEmpty();
     }
 
     @Test

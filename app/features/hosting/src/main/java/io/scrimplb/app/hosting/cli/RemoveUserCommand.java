@@ -60,7 +60,7 @@ public final class RemoveUserCommand {
 
             Optional<JsonNode> ended = process.deleteIfThere(path + "/sessions");
             reachedBalancer |= ended.isPresent();
-            ended.ifPresent(sessions -> reportSessions(sessions, remaining));
+            ended.ifPresent(this::reportSessions);
         }
         if (!reachedBalancer) {
             remaining.add("other machines and the sessions are unchanged; run this command on a load balancer too");
@@ -76,7 +76,9 @@ public final class RemoveUserCommand {
         if (result.changed().stream().anyMatch(ExportCommands::isOutsideFiles)) {
             context.noteSavedOutsideFiles();
         }
-        if (result.changed().isEmpty() && result.stillNamed().isEmpty()) {
+        if (result.changed().isEmpty()
+                && result.stillNamed().isEmpty()
+                && result.failures().isEmpty()) {
             context.out().println("no application names " + user);
         }
         result.stillNamed().forEach(place -> context.out().println("still named by " + place + "; edit that too"));
@@ -93,13 +95,10 @@ public final class RemoveUserCommand {
         }
     }
 
-    private void reportSessions(JsonNode sessions, List<String> remaining) {
+    private void reportSessions(JsonNode sessions) {
         context.out()
                 .println("ended the login sessions (" + sessions.path("message").asText() + ")");
         context.printHint(
                 "A login that admits a group or all accounts admits the user until its provider refuses them");
-        if (sessions.path("console-admits").asBoolean()) {
-            remaining.add("the console admits the user; edit 'console' in the configuration of each load balancer");
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.edit;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -7,6 +8,8 @@ import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.platform.config.ClusterSettings;
+import io.scrimplb.app.platform.config.MachineSettings;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.AccessList;
@@ -20,6 +23,7 @@ import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -47,6 +52,8 @@ public final class UserRemoval {
             List<String> stillAdmitted,
             List<String> unchecked,
             List<String> failures) {}
+
+    private static final String CONSOLE = "console";
 
     private final String user;
     private final Author author;
@@ -117,6 +124,7 @@ public final class UserRemoval {
         // An override may be waiting for its application.
         keysIn(documents).filter(UserRemoval::isOverride).forEach(key -> editDocument(documents, key, content -> {}));
         report(definitions, cluster.defaults().get());
+        cluster.settings().get().forEach(this::report);
         // A route may be closed for lack of a definition.
         cluster.registry().get().closedRoutes().forEach(route -> unchecked.add(route.application()));
         definitions.forEach(
@@ -186,13 +194,49 @@ public final class UserRemoval {
         }
     }
 
+    /** Another load balancer's own copy of a setting wins there, so the definitions in force here do not tell. */
+    private void report(MachineSettings settings) {
+        String names = settings.values().entrySet().stream()
+                .filter(setting -> setting.getKey().equals(CONSOLE)
+                        ? consoleAdmitsUser(setting.getValue())
+                        : settings.author() != MachineSettings.Author.SELF
+                                && namesUser(
+                                        setting.getKey(), setting.getValue().deepCopy()))
+                .map(setting -> "'" + setting.getKey() + "'")
+                .sorted()
+                .collect(Collectors.joining(", "));
+        if (names.isEmpty()) {
+            return;
+        }
+        failures.add(
+                settings.author() == MachineSettings.Author.FORMER
+                        ? "the former load balancer " + settings.machine() + " has left " + names
+                                + " behind; run 'scrimp config drop-settings " + settings.machine() + "'"
+                        : "edit " + names + " in the configuration of " + settings.machine()
+                                + ", and run 'scrimp reload' there");
+    }
+
+    private boolean namesUser(String setting, JsonNode value) {
+        return ClusterSettings.keyOf(setting).equals(ClusterSettings.STATIC_BACKENDS)
+                ? AccessList.elements(value).anyMatch(entry -> entry instanceof ObjectNode keys && removeFrom(keys))
+                : removeFrom(Json.object().set(setting, value));
+    }
+
+    private boolean consoleAdmitsUser(JsonNode console) {
+        return console.valueStream()
+                .anyMatch(role -> role.path("users").has(user)
+                        || coversUser(AccessList.elements(role.path("emails"))
+                                .map(entry -> entry.asText().toLowerCase(Locale.ROOT))));
+    }
+
     private boolean admitsUser(FilterSpec filter) {
-        String address = user.toLowerCase(Locale.ROOT);
         return filter.unconditional() instanceof AuthSpec auth
-                && (auth.users().containsKey(user)
-                        || (user.contains("@")
-                                && auth.emails().stream()
-                                        .anyMatch(entry -> AuthSpec.coversEmail(entry, address, false))));
+                && (auth.users().containsKey(user) || coversUser(auth.emails().stream()));
+    }
+
+    private boolean coversUser(Stream<String> emails) {
+        String address = user.toLowerCase(Locale.ROOT);
+        return user.contains("@") && emails.anyMatch(entry -> AuthSpec.coversEmail(entry, address, false));
     }
 
     private boolean namesUser(Application application) {

@@ -27,8 +27,10 @@ import org.slf4j.LoggerFactory;
  * @param errors one-line error messages. Even a successful reload can have errors, such as an invalid application file
  * @param needRestart the changed keys that take effect only after a restart
  * @param changed the keys whose values differ from those that were loaded last, without the names nested in them
+ * @param warnings what the operator has to do elsewhere, one line each
  */
-public record Reload(boolean applied, List<String> errors, List<String> needRestart, List<String> changed) {
+public record Reload(
+        boolean applied, List<String> errors, List<String> needRestart, List<String> changed, List<String> warnings) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
 
     /** The load balancer's core keys that cannot be changed without a restart. */
@@ -39,6 +41,11 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         errors = List.copyOf(errors);
         needRestart = List.copyOf(needRestart);
         changed = List.copyOf(changed);
+        warnings = List.copyOf(warnings);
+    }
+
+    public Reload(boolean applied, List<String> errors, List<String> needRestart, List<String> changed) {
+        this(applied, errors, needRestart, changed, List.of());
     }
 
     /** Reloads any valid configuration, and logs the result. */
@@ -88,7 +95,11 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         List<String> all = new ArrayList<>(errors);
         loaded.readApplicationFiles(files.map(own -> own.path("")))
                 .forEach(reading -> all.addAll(lines(reading.problems())));
-        return new Reload(applied, all, needRestart, changed);
+        return new Reload(applied, all, needRestart, changed, warnings);
+    }
+
+    public Reload withWarnings(List<String> lines) {
+        return new Reload(applied, errors, needRestart, changed, lines);
     }
 
     private static List<String> lines(List<Problem> problems) {

@@ -189,6 +189,7 @@ components:
               warnings: {type: array, items: {type: string}, description: What to check before the command is run}
               revoked: {type: string, description: "The names of the revoked machines, invitations and tokens"}
               rotated: {type: boolean, description: Whether a revocation has changed the secret}
+              settings-remain-of: {type: array, items: {type: string}, description: The revoked load balancers whose settings stay in force until they are dropped}
   schemas:
     CredentialLimits:
       type: object
