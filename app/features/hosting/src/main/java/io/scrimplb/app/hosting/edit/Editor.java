@@ -201,8 +201,10 @@ public final class Editor {
                     List.of(),
                     saved.map(result -> result.revision().id()));
         }
-        // The text of an invalid file may be anything, even a secret of somebody else.
+        // The text of an invalid file may be anything, even a secret of somebody else. Without a subject, no one event
+        // says all that an undo would take back.
         boolean isUndoable = records.isPresent()
+                && !edit.subject().isEmpty()
                 && edit.files().stream().allMatch(file -> file.before().errors().isEmpty());
         if (isUndoable) {
             var unused = records.get()
