@@ -1,3 +1,3 @@
 files: /proc/self/cwd/www/wiki
 domains: wiki.example.com
-password: "anna:$2b$10$lF/fShww64qO0oNvG73N8eDYS/iXJOwqcYNHbMntEkhkQ34cbvuoC"
+password: "anna:$2b$10$BfE5.PcUFIZPdjGTkOCstuFnZ2/fq.sxZAopFdp4BB9RCijfv3EmC"
