@@ -34,8 +34,8 @@ test('a new application is one request with its password and HTTPS, and ends no 
     path: 'application-settings/wiki',
     query: { unprotect: false },
     body: {
-      target: '3000',
-      settings: { domains: ['wiki.test'], password: ['bob:$2y$new'] },
+      target: '3000,wiki.test',
+      settings: { password: ['bob:$2y$new'] },
       revision: 'none',
       'other-machine': false,
       'acme-email': 'me@a.org',

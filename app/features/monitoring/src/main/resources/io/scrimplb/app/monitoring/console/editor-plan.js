@@ -5,6 +5,7 @@ import { list, words } from './format.js';
 import {
   ABSENT_MACHINE,
   BLANK,
+  flagOf,
   isRemote,
   machineKey,
   routeFields,
@@ -197,7 +198,10 @@ export async function plan(values, start, wantsHttps, hashes) {
   const isNewTarget = hasTarget && (values.target !== start.values.target || values.place !== start.place);
   const isAddress = values.place === 'address';
   if (isNewTarget && isAddress) changed.push(['port', null], ['files', null], ['address', words(values.target)]);
-  const target = isNewTarget && !isAddress ? values.target.trim() : undefined;
+  // A new port is sent as scrimp add takes it, where a domain may come with its path. That syntax splits at commas.
+  const typed = saved ? values.target.trim() : flagOf({ ...values, name: '', path: '' }).slice(1);
+  const target = isNewTarget && !isAddress ? typed : undefined;
+  const inTarget = target && !saved ? ['domains', 'protocol', 'listen-port'] : [];
   if (saved && !saved['has-shared-access'] && !target && !changed.length) return null;
   return {
     path: settingsPath(values.name),
@@ -205,7 +209,7 @@ export async function plan(values, start, wantsHttps, hashes) {
     query: { unprotect: Boolean(saved) },
     body: {
       target,
-      settings: Object.fromEntries(changed),
+      settings: Object.fromEntries(changed.filter(([key]) => !inTarget.includes(String(key)))),
       revision: saved?.revision ?? 'none',
       'other-machine': !saved && isRemote(values),
       'acme-email': wantsHttps ? values.email : undefined,
