@@ -1,6 +1,7 @@
 package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.api.CredentialResources;
 import io.scrimplb.app.platform.api.MachineEntry;
 import io.scrimplb.app.platform.api.ReplicatedReply;
@@ -125,7 +126,8 @@ final class MemberCommands {
                 context.out()
                         .println("The settings in the configuration of " + machine + " stay in force, including any"
                                 + " operators, passwords and webhooks. Add those that you need to another load"
-                                + " balancer's file, and then run 'scrimp config drop-settings " + machine + "'.");
+                                + " balancer's file, and then run 'scrimp config drop-settings "
+                                + QuotedText.forShell(machine) + "'.");
             }
             return done.rotated() ? awaitRotation(process) : ExitCode.OK;
         });

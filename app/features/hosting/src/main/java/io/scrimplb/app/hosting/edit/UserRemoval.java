@@ -6,6 +6,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.platform.config.ClusterSettings;
@@ -211,7 +212,8 @@ public final class UserRemoval {
         failures.add(
                 settings.author() == MachineSettings.Author.FORMER
                         ? "the former load balancer " + settings.machine() + " has left " + names
-                                + " behind; run 'scrimp config drop-settings " + settings.machine() + "'"
+                                + " behind; run 'scrimp config drop-settings " + QuotedText.forShell(settings.machine())
+                                + "'"
                         : "edit " + names + " in the configuration of " + settings.machine()
                                 + ", and run 'scrimp reload' there");
     }
