@@ -55,14 +55,6 @@ public record ChangeSet(
         return files.stream().filter(file -> file.name().equals(subject)).findFirst();
     }
 
-    /** Returns the edit of the subject's document of the given kind. */
-    Optional<DocumentEdit> document(String kind) {
-        return documents.stream()
-                .filter(edit ->
-                        edit.key().kind().equals(kind) && edit.key().name().equals(subject))
-                .findFirst();
-    }
-
     /** Returns the keys of the document or file that defines an application before the edit, if the edit has that place. */
     Optional<JsonNode> definitionBefore(String name) {
         return definition(name, DocumentEdit::textBefore, FileEdit::before);

@@ -35,7 +35,7 @@ final class EditEvents {
      */
     List<Change> all(String id) {
         boolean hasSubject = !edit.subject().isEmpty();
-        List<Change> events = new ArrayList<>(List.of(ofSubject().withRevision(hasSubject ? id : "")));
+        List<Change> events = new ArrayList<>(List.of(ofSubject().withRevision(id)));
         for (DocumentEdit document : edit.documents()) {
             if (!hasSubject && document.isDefinition()) {
                 events.add(describe(
@@ -62,17 +62,11 @@ final class EditEvents {
     }
 
     private Change ofSubject() {
-        Optional<DocumentEdit> document = edit.document(DocumentSchema.STATIC_BACKENDS);
-        Optional<JsonNode> before = document.flatMap(DocumentEdit::textBefore)
-                .<JsonNode>map(DocumentContent::read)
-                .or(() -> edit.file().flatMap(file -> file.before().keys(edit.subject())));
-        Optional<JsonNode> after = document.flatMap(DocumentEdit::textAfter)
-                .<JsonNode>map(DocumentContent::read)
-                .or(() -> edit.file().flatMap(file -> file.after().keys(edit.subject())));
-        Change definition =
-                edit.file().filter(file -> !file.before().errors().isEmpty()).isPresent()
-                        ? Change.ofApplication(Change.Kind.CONFIGURATION, edit.subject(), "corrected")
-                        : describe(edit.subject(), before, after);
+        Change definition = edit.file()
+                        .filter(file -> !file.before().errors().isEmpty())
+                        .isPresent()
+                ? Change.ofApplication(Change.Kind.CONFIGURATION, edit.subject(), "corrected")
+                : describe(edit.subject(), edit.definitionBefore(edit.subject()), edit.definitionAfter(edit.subject()));
         Stream<String> ofSettings =
                 edit.documents().stream().filter(other -> !other.isDefinition()).map(this::summaryOf);
         String summary = Stream.concat(Stream.of(definition.detail()), ofSettings)
