@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
@@ -323,6 +324,10 @@ class ConfigExportTest {
         assertInvalid(file("application-files:\n  ../x.yaml: {port: 1}"), "sites.yaml:3:3 ", "must be a file name");
         assertInvalid(file("applications:\n  wiki: {allow: 10.0.0.300/8}"), "sites.yaml:3:17 ");
         assertInvalid(file("bans:\n  - 203.0.113"), "sites.yaml:3:5 ");
+        String guard = "protected-routes:\n  %s: {application: a, protection: [{kind: %s, summary: a password}]}";
+        assertInvalid(file(guard.formatted("a.test", "identity")), "sites.yaml:3:3 ", "is not a route");
+        assertInvalid(file(guard.formatted("A_/x", "identity")), "sites.yaml:3:3 ", "is not a route");
+        assertInvalid(file(guard.formatted("a.test/", "pasword")), "sites.yaml:3:3 ", "kind");
         assertInvalid(
                 file("application-files:\n  a.yaml: {port: 1}\n  b.yaml: {name: a, port: 2, paths: /b}"),
                 "sites.yaml:4:3 ",
@@ -367,18 +372,120 @@ class ConfigExportTest {
 
     @Test
     @Tag(Part.SLOW)
-    void aRouteThatIsClosedDoesNotOpenOnAnotherMachineWithoutAQuestion() throws Exception {
+    void aRouteThatIsClosedStaysClosedOnAnotherMachineUntilItIsReopenedThere() throws Exception {
         sites.save("blog", "port: ORIGIN", "domains: blog.test", PASSWORD);
-        sites.awaitRefusal("blog.test/", 401);
+        sites.save("shop", "port: ORIGIN", "domains: shop.test", PASSWORD, "protected-paths: /admin");
+        sites.save("moved", "port: ORIGIN", "domains: old.test", PASSWORD);
+        sites.save("stood", "port: ORIGIN", "domains: stood.test", PASSWORD, "public: true");
+        sites.awaitRefusal("stood.test/", 401);
         sites.save("blog", "port: ORIGIN", "domains: blog.test");
-        sites.awaitRefusal("blog.test/", 503);
+        sites.save("shop", "port: ORIGIN", "domains: shop.test");
+        sites.save("moved", "port: ORIGIN", "domains: new.test");
+        sites.save("stood", "port: ORIGIN", "domains: stood.test", "public: true");
+        List<String> closed = List.of("blog.test/", "shop.test/admin", "new.test/", "stood.test/");
+        for (String address : closed) {
+            sites.awaitRefusal(address, 503);
+        }
+        String exported = export();
 
         try (OperatedSites rebuilt = emptyMachine()) {
-            var refused = applyTo(rebuilt, export());
+            assertThat(applyTo(rebuilt, exported, "--yes").toString()).containsPattern("answer 503.*blog.test");
 
-            assertThat(refused.output()).containsPattern("warning: .*blog.test.* was closed");
-            assertThat(refused.errors()).contains(WARNED);
+            for (String address : closed) {
+                assertThat(rebuilt.stranger(address)).as(address).isEqualTo(503);
+            }
+            assertThat(rebuilt.stranger("shop.test/")).isEqualTo(200);
+            assertThat(exportOf(rebuilt)).isEqualTo(exported);
+
+            rebuilt.save("moved", "port: ORIGIN", "domains: newer.test");
+            rebuilt.awaitRefusal("newer.test/", 503);
+
+            rebuilt.balancer.command("reopen", "blog.test", "--yes");
+            rebuilt.save("moved", "port: " + balancer.originPort(), "domains: new.test", "public: true");
+            rebuilt.awaitAnswer("new.test/", 200);
+            String opened = exported.replace("domains: new.test", "domains: new.test\n    public: true");
+            assertThat(succeeded(applyTo(rebuilt, opened))).isEqualTo("Nothing to change.");
+            assertThat(rebuilt.stranger("blog.test/")).isEqualTo(200);
         }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void whatAContainerProtectsIsClosedUntilItArrives() throws Exception {
+        String[] top = {"scrimp.domains=top.test", "scrimp.password=" + ANNA};
+        sites.up("top", top);
+        sites.awaitRefusal("top.test/", 401);
+        sites.save("kid", "port: ORIGIN", "domains: top.test", "paths: /kid");
+        sites.awaitRefusal("top.test/kid", 401);
+
+        try (OperatedSites rebuilt = emptyMachine()) {
+            succeeded(applyTo(rebuilt, export(), "--yes"));
+            assertThat(rebuilt.stranger("top.test/kid")).isEqualTo(503);
+
+            rebuilt.up("top", top);
+            rebuilt.awaitRefusal("top.test/kid", 401);
+            assertThat(rebuilt.anna("top.test/kid")).isEqualTo(200);
+        }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aFileThatWasEditedAfterTheExportCanChangeOrEndProtectionOnAnEmptyMachine() throws Exception {
+        sites.save("one", "port: ORIGIN", "domains: one.test", PASSWORD);
+        sites.save("123", "port: ORIGIN", "domains: two.test", OperatedSites.ALLOW);
+        sites.save("gone", "port: ORIGIN", "domains: old.test", PASSWORD);
+        sites.awaitRefusal("old.test/", 401);
+        sites.save("gone", "port: ORIGIN", "domains: free.test", "public: true");
+        sites.awaitAnswer("free.test/", 200);
+        String edited = export().replace("anna:", "bob:").replace("allow: 192.0.2.0/24", "public: true");
+
+        try (OperatedSites rebuilt = emptyMachine()) {
+            succeeded(applyTo(rebuilt, edited, "--yes"));
+
+            assertThat(rebuilt.anna("one.test/")).isEqualTo(401);
+            assertThat(rebuilt.stranger("two.test/")).isEqualTo(200);
+            assertThat(rebuilt.stranger("free.test/")).isEqualTo(200);
+            assertThat(succeeded(applyTo(rebuilt, edited))).isEqualTo("Nothing to change.");
+        }
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aFailedApplyClosesNoRouteAndTheNextAttemptDoes() throws Exception {
+        sites.save("blog", "port: ORIGIN", "domains: blog.test");
+        Path target = Files.writeString(sites.file("blog").resolveSibling("target.txt"), "port: 1\ndomains: z.test\n");
+        Files.createSymbolicLink(sites.file("zoo"), target.getFileName());
+        sites.awaitAnswer("blog.test/", 200);
+        String routes = """
+                protected-routes:
+                  blog.test/admin: {application: admin, protection: [{kind: identity, summary: a password}]}
+                  ":5432 tcp": {application: db, protection: [{kind: network, summary: an allow list}]}
+                """;
+        String files =
+                "application-files: {blog.yaml: {port: %d, domains: blog.test}, zoo.yaml: {port: 4, domains: z.test}}"
+                        .formatted(balancer.originPort());
+        String before = export();
+
+        assertThat(apply(file(routes + files)).errors()).contains("symbolic link");
+        assertThat(sites.stranger("blog.test/admin")).isEqualTo(200);
+        assertThat(export()).isEqualTo(before);
+
+        succeeded(apply(file(routes)));
+        balancer.stop();
+        balancer.start();
+        sites.awaitRefusal("blog.test/admin", 503);
+        assertThat(export()).contains(":5432 tcp");
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aFileThatOnlyNamesInheritedProtectionIsAppliedWithConsent() throws Exception {
+        String site = "\napplication-files: {kid.yaml: {port: 1}}";
+        assertAsks(file("closed-routes: ['http://blog.test/']" + site), "closed-routes cannot be restored");
+        String inherited =
+                file("inherited-protection: {kid: [{from: top, kind: identity, filter: a password}]}" + site);
+        assertAsks(inherited, "inherited-protection cannot be restored");
+        succeeded(apply(inherited, "--yes"));
     }
 
     @Test
@@ -440,7 +547,7 @@ class ConfigExportTest {
 
     @Test
     @Tag(Part.SLOW)
-    void inheritedProtectionDoesNotEndOnAnotherMachineWithoutAQuestion() throws Exception {
+    void inheritedProtectionHoldsOnAnotherMachine() throws Exception {
         sites.save("main", "port: ORIGIN", "domains: m.test");
         sites.save("adm", "port: ORIGIN", "domains: m.test", "paths: /admin", OperatedSites.ALLOW);
         sites.save("top", "port: 1", "domains: top.test", PASSWORD);
@@ -455,19 +562,13 @@ class ConfigExportTest {
         assertThat(succeeded(apply(exported))).isEqualTo("Nothing to change.");
 
         try (OperatedSites rebuilt = emptyMachine()) {
-            var refused = applyTo(rebuilt, exported);
+            succeeded(applyTo(rebuilt, exported, "--yes"));
 
-            assertThat(refused.output())
-                    .containsPattern("warning: main inherited .*192.0.2.0/24.* from adm")
-                    .containsPattern("warning: kid inherited .*password.* from top")
-                    .doesNotContain("warning: stays");
-            assertThat(refused.errors()).contains(WARNED);
-
-            String repaired = exported.replace("domains: m.test", "domains: [m.test, m2.test]")
-                    .replace("  kid.yaml:\n", "  kid.yaml:\n    domains: top.test\n");
-            succeeded(applyTo(rebuilt, repaired.replaceFirst("(?s)\n  main:\n.*?\n  stays:", "\n  stays:")));
             assertThat(rebuilt.stranger("m2.test/admin/")).isEqualTo(403);
-            assertThat(rebuilt.stranger("top.test/admin/")).isEqualTo(401);
+            assertThat(rebuilt.stranger("m2.test/")).isEqualTo(200);
+            assertThat(rebuilt.stranger("other.test/admin/")).isEqualTo(401);
+            assertThat(rebuilt.stranger("top.test/stays")).isEqualTo(401);
+            assertThat(exportOf(rebuilt)).isEqualTo(exported);
         }
     }
 

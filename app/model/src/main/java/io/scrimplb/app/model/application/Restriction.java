@@ -115,6 +115,11 @@ public record Restriction(
                 .map(filter -> describe(filter.unconditional()) + describeCondition(filter))
                 .distinct()
                 .collect(Collectors.joining(" and "));
+        return asSummary(text);
+    }
+
+    /** Makes any text fit to be stored and shown as a summary. */
+    public static String asSummary(String text) {
         return UntrustedText.printable(UntrustedText.shorten(text, MAX_SUMMARY_CHARS));
     }
 

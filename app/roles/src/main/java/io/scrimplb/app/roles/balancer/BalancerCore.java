@@ -40,6 +40,7 @@ import io.scrimplb.app.platform.store.credentials.CredentialStore;
 import io.scrimplb.app.platform.store.embedded.EmbeddedStore;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.DocumentEndings;
+import io.scrimplb.app.routing.ExportedGuards;
 import io.scrimplb.app.routing.FileDefaultsTable;
 import io.scrimplb.app.routing.GuardInquiries;
 import io.scrimplb.app.routing.GuardTable;
@@ -116,6 +117,7 @@ public final class BalancerCore {
     private final ConfigReloads reloads;
     private final SettingsTable clusterSettings;
     private final FileDefaultsTable defaults;
+    private final GuardTable guards;
     private final Registry registry;
     private final ControlLoop control;
     private final LossReports losses;
@@ -193,6 +195,7 @@ public final class BalancerCore {
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
         this.losses = new LossReports(identity.name(), files, this::report, clock);
         this.control = createControlLoop(uncovered, savedBackends, gate);
+        this.guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         conditions.useRollouts(() -> control.status().registry().applications());
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
         proxy.addLocalEndpoints(local);
@@ -317,7 +320,6 @@ public final class BalancerCore {
             CredentialProblems credentialProblems,
             MissingCertificates uncovered,
             ClusterMark mark) {
-        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
 
         config.rules().onEnding(new DocumentEndings(control, guards, defaults)::end);
         var answers = new PlacementAnswers(
@@ -625,6 +627,10 @@ public final class BalancerCore {
     /** Returns the current configuration, which consists of the file and the shared documents. */
     public ActiveConfig config() {
         return config;
+    }
+
+    public ExportedGuards exportedGuards() {
+        return new ExportedGuards(control, guards, losses);
     }
 
     public LocalAddresses localAddresses() {

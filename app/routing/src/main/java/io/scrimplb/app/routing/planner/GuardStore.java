@@ -37,7 +37,7 @@ final class GuardStore {
         return first.withReopenedMillis(reopened).merge(second.withReopenedMillis(reopened));
     }
 
-    private Route resolved(Route saved) {
+    Route resolved(Route saved) {
         if (saved.port() == Route.UNKNOWN_PORT) {
             return saved.withPort(claims.defaultListenPort());
         }
@@ -45,7 +45,7 @@ final class GuardStore {
         return moves ? saved.withPort(claims.tls().httpsPort()) : saved;
     }
 
-    private Route storable(Route route) {
+    Route storable(Route route) {
         boolean onDefaultPort = route.kind() == Route.Kind.HTTP && route.port() == claims.defaultListenPort();
         return onDefaultPort ? route.withPort(Route.UNKNOWN_PORT) : route;
     }

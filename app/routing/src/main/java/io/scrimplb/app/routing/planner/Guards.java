@@ -74,6 +74,16 @@ final class Guards {
         return store.get(route);
     }
 
+    /** Returns the route that a stored guard has on this load balancer. */
+    Route resolved(Route saved) {
+        return store.resolved(saved);
+    }
+
+    /** Returns a route as a stored guard names it. */
+    Route storable(Route route) {
+        return store.storable(route);
+    }
+
     /** Returns the routes whose guards have not ended, in order. */
     List<Route> routes() {
         return store.all().stream()
@@ -143,7 +153,7 @@ final class Guards {
     private Offer offer(Candidate candidate, Route route) {
         Offer offer = candidate.offer();
         boolean isOverruled = offer.publicMillis().isPresent()
-                && definitions.getOrDefault(route, List.of()).stream()
+                && definitionsOf(route).stream()
                         .anyMatch(other -> other.isPresent() && other.offer().protectsMoreThan(offer));
         return isOverruled ? offer.withoutPublic() : offer;
     }
@@ -283,7 +293,7 @@ final class Guards {
             store.put(guard.with(current));
             return;
         }
-        boolean othersSayPublic = definitions.getOrDefault(route, List.of()).stream()
+        boolean othersSayPublic = definitionsOf(route).stream()
                 .anyMatch(other -> other.offer().publicMillis().isPresent()
                         && !first.definition().succeeds(other.definition()));
         store.put(new GuardRule(guard, offer).afterServing(othersSayPublic || first.saysPublic()));
@@ -369,8 +379,13 @@ final class Guards {
         return withCarried(route).inForce().stream().allMatch(entry -> mayEnd(machine, entry));
     }
 
-    private Guard withCarried(Route route) {
-        return definitions.getOrDefault(route, List.of()).stream()
+    List<Candidate> definitionsOf(Route route) {
+        return definitions.getOrDefault(route, List.of());
+    }
+
+    /** Returns a route's guard with the entries that its definitions bring from their other routes. */
+    Guard withCarried(Route route) {
+        return definitionsOf(route).stream()
                 .map(candidate -> guardFor(candidate, route))
                 .reduce(of(route), Guard::merge);
     }

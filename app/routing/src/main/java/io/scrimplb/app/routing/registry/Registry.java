@@ -19,6 +19,7 @@ import io.scrimplb.app.routing.planner.EndpointAddressRules;
 import io.scrimplb.app.routing.planner.FileDefaults;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.GuardCommand;
+import io.scrimplb.app.routing.planner.GuardTransfer;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
@@ -622,6 +623,11 @@ public final class Registry {
     /** Returns the guards that change when the console ends protection of an application; see {@link GuardCommand#ending}. */
     public List<Guard> guardsAfter(String name, boolean ofOverride, Ending ending) {
         return commandOf(new InquiryAnswer(plan(), Source.ofStaticBackends(""))).ending(name, ofOverride, ending);
+    }
+
+    /** The result shares nothing that changes, so another thread may take it over. */
+    public GuardTransfer guardTransfer() {
+        return new GuardTransfer(plan(), guards.values());
     }
 
     public Optional<Guard> guardOf(Route stored) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.api;
 
 import io.scrimplb.app.hosting.edit.Author;
 import io.scrimplb.app.hosting.edit.Editing;
+import io.scrimplb.app.hosting.edit.Inquiries;
 import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.hosting.export.ConfigApply;
 import io.scrimplb.app.hosting.export.ConfigExport;
@@ -42,12 +43,14 @@ public final class ExportResources {
 
     private final ConfigExport state;
     private final ConfigApply changes;
+    private final Inquiries inquiries;
     private final BooleanSupplier isCaughtUp;
 
     /** @param isCaughtUp whether the process has the shared state. Without it, an export would lack settings */
     public ExportResources(ConfigExport state, Editing editing, BooleanSupplier isCaughtUp) {
         this.state = state;
         this.changes = new ConfigApply(state, editing.editor(), editing.inquiries());
+        this.inquiries = editing.inquiries();
         this.isCaughtUp = isCaughtUp;
     }
 
@@ -75,13 +78,17 @@ public final class ExportResources {
         }
     }
 
-    private Reply export(AdminRequest request) throws ConfigException {
+    private Reply export(AdminRequest request) throws ConfigException, StoreException {
         boolean withSecrets = request.parameter("secrets").equals(Optional.of("true"));
         if (withSecrets && !request.caller().isAtSocket()) {
             return Reply.text(
                     403,
                     "secrets can be exported only on the machine itself; run 'scrimp config export --secrets' there, "
                             + Installation.CURRENT.withAccess());
+        }
+        if (!state.isBackend()) {
+            // The guards follow the files a moment later.
+            inquiries.awaitRoutes();
         }
         return Reply.jsonLine(200, state.export(withSecrets));
     }

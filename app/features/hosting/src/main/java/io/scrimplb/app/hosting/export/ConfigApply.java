@@ -1,6 +1,5 @@
 package io.scrimplb.app.hosting.export;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.edit.Author;
 import io.scrimplb.app.hosting.edit.ChangeSet;
 import io.scrimplb.app.hosting.edit.Editor;
@@ -21,8 +20,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Applies an export, all or nothing. The editor saves its files and documents, and takes them back if that fails. The
@@ -95,13 +94,13 @@ public final class ConfigApply {
         try {
             for (TableEdit edit : proposal.tables) {
                 begun.push(edit);
-                if (!write(edit, edit.after(), author)) {
-                    throw new RefusedException(
-                            "the " + edit.table().name() + " could not be saved; see 'scrimp status'");
+                if (awaited(edit.save().apply(author.name()))
+                        .filter(saved -> !saved.isUnsaved())
+                        .isEmpty()) {
+                    throw new RefusedException("the " + edit.name() + " could not be saved; see 'scrimp status'");
                 }
-                events.add(Change.of(
-                                Change.Kind.CONFIGURATION, "The " + edit.table().name(), "changed")
-                        .withDetail(Problem.listed(List.copyOf(edit.after().keySet()), 3)));
+                events.add(Change.of(Change.Kind.CONFIGURATION, "The " + edit.name(), "changed")
+                        .withDetail(Problem.listed(edit.entries(), 3)));
             }
             if (hasEdits(proposal)) {
                 Editor.Outcome outcome = editor.apply(changeSet(proposal), author);
@@ -115,6 +114,7 @@ public final class ConfigApply {
         if (!proposal.files.isEmpty()) {
             inquiries.awaitRoutes();
         }
+        state.closedRoutesNote().ifPresent(notes::add);
         return new Applied(previewOf(proposal, notes), events);
     }
 
@@ -141,28 +141,22 @@ public final class ConfigApply {
         return new Preview(proposal.difference(), proposal.risks(), proposal.revision(), notes);
     }
 
-    /** Returns whether a load balancer has the entries on its disk. */
-    private static boolean write(TableEdit edit, Map<String, Optional<JsonNode>> entries, Author author) {
-        return written(edit, entries, author)
-                .filter(saved -> !saved.isUnsaved())
-                .isPresent();
-    }
-
-    /** Returns empty if it is not known that the entries are in effect. */
-    private static Optional<Replication> written(
-            TableEdit edit, Map<String, Optional<JsonNode>> entries, Author author) {
+    /** Returns empty if it is not known that a write is in effect. */
+    private static Optional<Replication> awaited(CompletableFuture<Replication> write) {
         return TimeLimit.awaitOrElse(
-                edit.table().write(entries, author.name()).handle((saved, failure) -> Optional.ofNullable(saved)),
-                TABLE_LIMIT,
-                Optional.empty());
+                write.handle((saved, failure) -> Optional.ofNullable(saved)), TABLE_LIMIT, Optional.empty());
     }
 
     /** A disk that refuses this write has refused the one that it takes back, so it only has to take effect. */
-    private static void restore(Deque<TableEdit> edits, Author author, Exception failure) throws RefusedException {
+    private void restore(Deque<TableEdit> edits, Author author, Exception failure) throws RefusedException {
+        if (!edits.isEmpty()) {
+            // The guards must outlast the files that are being taken back.
+            inquiries.awaitRoutes();
+        }
         List<String> left = new ArrayList<>();
         for (TableEdit edit : edits) {
-            if (written(edit, edit.before(), author).isEmpty()) {
-                left.add(edit.table().name());
+            if (awaited(edit.takeBack().apply(author.name())).isEmpty()) {
+                left.add(edit.name());
             }
         }
         if (!left.isEmpty()) {

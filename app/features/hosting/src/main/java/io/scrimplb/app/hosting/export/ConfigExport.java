@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.export;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -7,8 +8,10 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.platform.config.application.ApplicationDirectory;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.ExportedTable;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,36 +19,40 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Writes the state of a process as an export, and compares an export with that state. Thread-safe; methods block. */
 public final class ConfigExport {
     /** @param notes one line for each thing that the file does not restore */
     public record Exported(String text, List<String> notes) {}
 
-    private final Supplier<List<Section>> sections;
-    private final boolean isBackend;
+    private final Optional<BalancerCore> balancer;
+    private final Optional<ApplicationDirectory> directory;
 
-    private ConfigExport(Supplier<List<Section>> sections, boolean isBackend) {
-        this.sections = sections;
-        this.isBackend = isBackend;
+    private ConfigExport(Optional<BalancerCore> balancer, Optional<ApplicationDirectory> directory) {
+        this.balancer = balancer;
+        this.directory = directory;
     }
 
     /** @param directory empty if the process has no {@code apps.d} */
     public static ConfigExport ofBackend(Optional<ApplicationDirectory> directory) {
-        return new ConfigExport(() -> filesIn(directory), true);
+        return new ConfigExport(Optional.empty(), directory);
     }
 
     public static ConfigExport of(BalancerCore balancer, Optional<ApplicationDirectory> directory) {
-        return new ConfigExport(() -> sectionsOf(balancer, directory), false);
+        return new ConfigExport(Optional.of(balancer), directory);
     }
 
-    private static List<Section> filesIn(Optional<ApplicationDirectory> directory) {
-        return directory.<Section>map(FileSection::new).stream().toList();
+    private List<Section> sections() throws StoreException {
+        List<Section> all = new ArrayList<>();
+        directory.map(FileSection::new).ifPresent(all::add);
+        if (balancer.isPresent()) {
+            all.addAll(sectionsOf(balancer.get()));
+        }
+        return all;
     }
 
-    private static List<Section> sectionsOf(BalancerCore balancer, Optional<ApplicationDirectory> directory) {
-        List<Section> all = new ArrayList<>(filesIn(directory));
+    private static List<Section> sectionsOf(BalancerCore balancer) throws StoreException {
+        List<Section> all = new ArrayList<>();
         var documents = balancer.store().current();
         for (String kind : DocumentSchema.KINDS.keySet()) {
             all.add(new DocumentSection(kind, documents, balancer.config().rules(), balancer.localAddresses()));
@@ -54,28 +61,39 @@ public final class ConfigExport {
                 .flatMap(extension -> extension.exportedTables().stream())
                 .sorted(Comparator.comparing(ExportedTable::name))
                 .forEach(table -> all.add(new TableSection(table)));
-        var registry = balancer.control().status().registry();
-        all.add(new InheritanceSection(registry.inherited()));
-        all.add(new ClosedRouteSection(registry.closedRoutes()));
+        all.add(new GuardSection(balancer.exportedGuards(), balancer.clock()));
         return all;
     }
 
-    boolean isBackend() {
-        return isBackend;
+    public boolean isBackend() {
+        return balancer.isEmpty();
+    }
+
+    /** Names the routes that a guard keeps from an application, if there are any. */
+    Optional<String> closedRoutesNote() {
+        List<String> urls = balancer.stream()
+                .flatMap(core -> core.control().status().registry().closedRoutes().stream())
+                .filter(ClosedRoute::holdsBack)
+                .map(ClosedRoute::url)
+                .toList();
+        return urls.isEmpty()
+                ? Optional.empty()
+                : Optional.of("these answer 503 until their protection is back: " + Problem.listed(urls, 5)
+                        + "; see 'scrimp status'");
     }
 
     /** @throws ConfigException if an application file has an error */
-    public Exported export(boolean withSecrets) throws ConfigException {
+    public Exported export(boolean withSecrets) throws ConfigException, StoreException {
         var file = new ExportFile();
         List<String> notes = new ArrayList<>();
-        for (Section section : sections.get()) {
+        for (Section section : sections()) {
             section.export(withSecrets, file, notes);
         }
         if (!withSecrets && file.lacksSecrets()) {
             notes.add("secrets are left out, and read " + QuotedText.MASK + ". A rebuilt machine needs them: keep"
                     + " the output of 'scrimp config export --secrets' in a safe place");
         }
-        if (isBackend) {
+        if (isBackend()) {
             notes.add("a backend has only its own files. Export on a load balancer too, which has the settings from"
                     + " the console and the passwords for containers");
         }
@@ -88,14 +106,17 @@ public final class ConfigExport {
     }
 
     /** Returns what it takes to make the state match a file. Changes nothing. */
-    Proposal propose(ConfigApply.Input file) throws ConfigException {
+    Proposal propose(ConfigApply.Input file) throws ConfigException, StoreException {
         Map<String, Section> known = new LinkedHashMap<>();
-        sections.get().forEach(section -> known.put(section.name(), section));
+        sections().forEach(section -> known.put(section.name(), section));
         var proposal = new Proposal(file.isAtSocket());
         var problems = new ProblemList();
         ExportFile.read(file.source(), file.text()).forEach((name, entry) -> {
             Section section = known.get(name);
-            if (section == null) {
+            if (GuardSection.PREDECESSORS.contains(name)) {
+                proposal.addRisk(name + " cannot be restored, so what it names may be public. Export again, or check"
+                        + " those sites and delete that section");
+            } else if (section == null) {
                 reportUnknown(name, entry, known, problems);
             } else if (entry.value() instanceof ConfigNode.Scalar) {
                 problems.add(
@@ -118,7 +139,7 @@ public final class ConfigExport {
         String hint = Suggestion.hint(name, known.keySet());
         boolean isEmpty = !(entry.value() instanceof ConfigNode.Scalar)
                 && NormalForm.of(entry.value()).isEmpty();
-        if (isBackend && (hint.isEmpty() || DocumentSchema.KINDS.containsKey(name))) {
+        if (isBackend() && (hint.isEmpty() || DocumentSchema.KINDS.containsKey(name))) {
             if (!isEmpty) {
                 problems.add(
                         entry.keyOrigin(),

@@ -3,7 +3,6 @@ package io.scrimplb.app.hosting.export;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -124,7 +123,7 @@ final class DocumentSection implements Section {
 
     private void add(DocumentKey key, Optional<JsonNode> before, Optional<JsonNode> after, Proposal proposal) {
         Optional<String> content = after.map(json -> rules.completed(key, DocumentContent.compact(json.toString())));
-        DocumentEdit edit = DocumentEdit.of(documents, key, content, Consent.REMOVED);
+        DocumentEdit edit = DocumentEdit.of(documents, key, content, Proposal.consentFor(before.isPresent()));
         proposal.documents.add(edit);
         if (edit.isDefinition()) {
             proposal.formerDefinitions.addAll(definitionsIn(key, edit.textBefore()));

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.edit.FileEdit;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -184,7 +183,8 @@ final class FileSection implements Section {
     }
 
     private static void add(ApplicationFile before, ApplicationFile after, Proposal proposal) {
-        FileEdit edit = new FileEdit("", before, after, false).with(Consent.REMOVED);
+        FileEdit edit = new FileEdit("", before, after, false)
+                .with(Proposal.consentFor(!before.applications().isEmpty()));
         String entry = NAME + "/" + nameOf(before);
         proposal.files.add(edit);
         proposal.formerDefinitions.addAll(before.applications());

@@ -1,24 +1,30 @@
 package io.scrimplb.app.hosting.export;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.edit.FileEdit;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Consent;
+import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.platform.store.DocumentEdit;
-import io.scrimplb.app.platform.store.Verdict;
-import io.scrimplb.app.roles.balancer.ExportedTable;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Collects what applying a file would write, and what the operator is told about that. Not thread-safe. */
 final class Proposal {
-    /** The entries of a table that change, with their values on both sides. */
+    /**
+     * A change that is saved outside the files and documents. The functions take the name of the author.
+     *
+     * @param entries the names of the entries that change
+     */
     record TableEdit(
-            ExportedTable table, Map<String, Optional<JsonNode>> before, Map<String, Optional<JsonNode>> after) {}
+            String name,
+            List<String> entries,
+            Function<String, CompletableFuture<Replication>> save,
+            Function<String, CompletableFuture<Replication>> takeBack) {}
 
     final List<FileEdit> files = new ArrayList<>();
     final List<DocumentEdit> documents = new ArrayList<>();
@@ -28,9 +34,6 @@ final class Proposal {
     final List<Application> formerDefinitions = new ArrayList<>();
 
     final List<Application> newDefinitions = new ArrayList<>();
-
-    /** Each returns the risks that can be told only once the changes have been tried out. */
-    final List<Function<Verdict, List<String>>> laterRisks = new ArrayList<>();
 
     /** Whether the caller is connected through the Unix socket. */
     final boolean isAtSocket;
@@ -57,6 +60,11 @@ final class Proposal {
             risks.add(shown + " is removed, because the file lacks it");
         }
         hashOfChanges = Sha256.hex(String.join("\0", hashOfChanges, entry, before.toString(), after.toString()));
+    }
+
+    /** A new entry removes nothing. Consent would let its key {@code public} end a guard that the file restores. */
+    static Consent consentFor(boolean exists) {
+        return exists ? Consent.REMOVED : Consent.NONE;
     }
 
     /** Records something that happens only if the operator agrees. */

@@ -34,7 +34,7 @@ final class Risks {
                     .forEach(heir -> risks.add(heir + " would answer 503, because the protection that it inherits would"
                             + " be gone; move it together with the site that protects it, or give it its own"));
         }
-        proposal.laterRisks.forEach(later -> risks.addAll(later.apply(verdict)));
+
         risks.addAll(verdict.takeovers());
         risks.addAll(verdict.obstacles());
         return risks.stream().distinct().toList();

@@ -43,18 +43,23 @@ final class TableSection implements Section {
         risks.forEach(proposal::addRisk);
         Set<String> names = new TreeSet<>(present.keySet());
         names.addAll(wanted.keySet());
-        var edit = new Proposal.TableEdit(table, new TreeMap<>(), new TreeMap<>());
+        Map<String, Optional<JsonNode>> former = new TreeMap<>();
+        Map<String, Optional<JsonNode>> next = new TreeMap<>();
         for (String entry : names) {
             Optional<JsonNode> before = Optional.ofNullable(present.get(entry));
             Optional<JsonNode> after = Optional.ofNullable(wanted.get(entry));
             if (!before.equals(after)) {
-                edit.before().put(entry, before);
-                edit.after().put(entry, after);
+                former.put(entry, before);
+                next.put(entry, after);
                 proposal.addChange(name() + "/" + entry, before, after, List.of());
             }
         }
-        if (!edit.after().isEmpty()) {
-            proposal.tables.add(edit);
+        if (!next.isEmpty()) {
+            proposal.tables.add(new Proposal.TableEdit(
+                    name(),
+                    List.copyOf(next.keySet()),
+                    author -> table.write(next, author),
+                    author -> table.write(former, author)));
         }
     }
 }
