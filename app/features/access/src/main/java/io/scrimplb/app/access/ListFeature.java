@@ -1,6 +1,7 @@
 package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.lists.ExternalLists;
+import io.scrimplb.app.access.lists.ListExchange;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.platform.config.application.AddedDirs;
 import io.scrimplb.app.platform.feature.Feature;
@@ -60,7 +61,7 @@ final class ListFeature implements Feature, BalancerExtension {
                 () -> AllowedDirs.unrestricted(
                                 balancer.config().loaded().config().backend().allowedDirs())
                         .with(new AddedDirs(balancer.files().path("")).read()),
-                balancer.config()::authorOfList,
+                new ListExchange(balancer.peers(), Worker.named("list-exchange")),
                 MemoryPlan.applicationHeapBytes() / 2,
                 heapBytes -> {
                     balancer.proxy().memory().reserveForLists(heapBytes);

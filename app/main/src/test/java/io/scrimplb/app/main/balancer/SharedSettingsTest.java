@@ -329,26 +329,19 @@ final class SharedSettingsTest {
 
     @Test
     @Tag(Part.SLOW)
-    void aMissingListOfAnotherLoadBalancerIsReportedAndClosesOnlyAnAllowList() throws Exception {
+    void aListThatNoLoadBalancerHasClosesBothUntilItsFileExists() throws Exception {
         Path list = directory.resolve("list.txt");
         startBoth(SITE, "");
 
         second.write("filters: [{deny: 'file:" + list + "'}]");
-        assertThat(second.admin("POST /api/v1/reload", "").body())
-                .startsWith("reloaded")
-                .contains("copy " + list + " to the other load balancers");
-        awaitProblem(first, "Copy " + list + " from second");
-        assertThat(first.plain(HOST, "GET /").status()).isEqualTo(200);
-        awaitStatus(second, 503);
         assertThat(second.admin("POST /api/v1/reload", "").body().strip()).isEqualTo("reloaded");
-
-        second.write("allow: 'file:" + list + "'");
-        assertThat(second.admin("POST /api/v1/reload", "").body()).contains("copy " + list);
+        awaitProblem(first, "list-unavailable", "no other load balancer has sent");
         awaitStatus(first, 503);
+        awaitStatus(second, 503);
 
-        Files.writeString(list, "127.0.0.1\n");
+        Files.writeString(list, "192.0.2.1\n");
         awaitStatus(first, 200);
-        awaitNoProblem(first, "list-not-copied");
+        awaitNoProblem(first, "list-unavailable");
     }
 
     @Test
@@ -506,8 +499,7 @@ final class SharedSettingsTest {
                         .valueStream()
                         .map(JsonNode::asText))
                 .satisfiesExactly(
-                        proxies -> assertThat(proxies).endsWith("\"trusted-proxies\": [\"cloudflare\",\"192.0.2.7\"]"),
-                        files -> assertThat(files).endsWith("/srv/bad.txt"));
+                        proxies -> assertThat(proxies).endsWith("\"trusted-proxies\": [\"cloudflare\",\"192.0.2.7\"]"));
         assertThat(second.admin("GET /api/v1/effective-config", "").body())
                 .contains("*.a.test")
                 .doesNotContain("192.0.2.7");

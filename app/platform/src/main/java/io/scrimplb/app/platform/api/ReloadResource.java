@@ -41,7 +41,6 @@ public final class ReloadResource {
             lines.add(
                     role == Role.BACKEND ? "restart the backend to apply them" : Installation.CURRENT.restartAdvice());
         }
-        result.warnings().forEach(warning -> lines.add("warning: " + warning));
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these parts are not in effect:");
         }

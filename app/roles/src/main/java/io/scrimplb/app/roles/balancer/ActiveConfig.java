@@ -201,11 +201,6 @@ public final class ActiveConfig implements Feature {
         return adoption.merged();
     }
 
-    /** Returns the load balancer whose settings name the file of an address list, unless our own do so too. */
-    public Optional<String> authorOfList(String file) {
-        return adoption.authorOfList(file);
-    }
-
     /** Replaces the load balancer's own configuration. May block on DNS lookups. */
     synchronized void use(LoadedConfig fresh) {
         certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));

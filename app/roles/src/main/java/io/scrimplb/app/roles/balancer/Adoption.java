@@ -43,7 +43,6 @@ final class Adoption {
     private final List<Offered> certificates = new ArrayList<>();
     private final List<Problem> problems = new ArrayList<>();
     private final LoadedConfig merged;
-    private final Map<String, String> listAuthors;
 
     /** @param network see {@link PublishedSettings#network} */
     Adoption(LoadedConfig own, List<Offered> offers, Optional<String> network) {
@@ -69,7 +68,6 @@ final class Adoption {
             taken.remove(name);
         }
         this.merged = bound.isEmpty() ? all : merge();
-        this.listAuthors = taken.isEmpty() ? Map.of() : ListFiles.adopted(own, merged);
     }
 
     private LoadedConfig merge() {
@@ -155,10 +153,6 @@ final class Adoption {
     Optional<JsonNode> adoptedValue(String setting) {
         return Optional.ofNullable(taken.get(setting))
                 .map(offered -> offered.setting().value());
-    }
-
-    Optional<String> authorOfList(String file) {
-        return Optional.ofNullable(listAuthors.get(file));
     }
 
     boolean isAdopted(Application backend) {

@@ -493,14 +493,12 @@ public final class BalancerCore {
 
     /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
-        LoadedConfig before = config.own();
         Reload result = reloads.reload(
                 proxy.openAddresses(), fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
         clusterSettings.publish();
         extensions.forEach(BalancerExtension::settingsAdopted);
-        return result.withApplicationFiles(Optional.of(files), config.loaded())
-                .withWarnings(clusterSettings.warningsAbout(before, result.changed()));
+        return result.withApplicationFiles(Optional.of(files), config.loaded());
     }
 
     /** Puts settings into effect that have come from another load balancer. May block on DNS lookups. */

@@ -15,7 +15,6 @@ import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
 import io.scrimplb.app.platform.config.ClusterSettings;
 import io.scrimplb.app.platform.config.MachineSettings;
 import io.scrimplb.app.platform.config.file.SourceFile;
-import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Codec;
@@ -189,16 +188,6 @@ public final class SettingsTable implements Feature {
     void publish() {
         TimeLimit.awaitOrElse(
                 worker.submit(this::update).thenCompose(sent -> sent).thenApply(sent -> true), WAIT, false);
-    }
-
-    /** Returns what the other load balancers need after a reload that has changed the given keys. */
-    List<String> warningsAbout(LoadedConfig before, List<String> changedKeys) {
-        LoadedConfig own = balancer.config().own();
-        boolean hasPeers =
-                balancer.roster().present().size() + balancer.roster().away().size() > 1;
-        return hasPeers && !changedKeys.stream().allMatch(own.clusterSettings()::isLocal)
-                ? ListFiles.warning(before, own).stream().toList()
-                : List.of();
     }
 
     /** Returns the settings in the configuration of each load balancer, except those that another one keeps to itself. */

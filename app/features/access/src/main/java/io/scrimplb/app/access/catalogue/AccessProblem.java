@@ -17,12 +17,6 @@ public enum AccessProblem implements ProblemCode {
             "The address list {name} is not available",
             "{reason}. Clients whose access depends on this list are refused.",
             "Correct the file or the DNS record, or remove the entry from 'allow' or 'deny'.")),
-    LIST_NOT_COPIED(error(
-            "list",
-            "{machine} lacks the address list {name}",
-            "The settings of {other} name this file, but only its path is shared. {reason}. In 'allow', clients whose"
-                    + " access depends on it are refused. In 'deny', it keeps nobody out.",
-            "Copy {name} from {other} to the same path on {machine}, and again whenever it changes.")),
     LIST_OUTDATED(warning(
             "list",
             "The address list {name} cannot be updated",

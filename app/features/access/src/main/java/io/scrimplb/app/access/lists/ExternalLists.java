@@ -25,8 +25,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -41,8 +43,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,9 +55,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held.
  *
  * <p>A faulty file or name protects more, never less. An allow list admits only the networks that can be read or
- * resolved now, and a deny list refuses these as well as its last good contents. The exception is a file in
- * {@code deny} that another load balancer's settings name, and that has never been read here. It refuses nobody, so that a
- * reload there does not take this load balancer down.
+ * resolved now, and a deny list refuses these as well as its last good contents. A file that this machine
+ * lacks is copied from another load balancer; see {@link SharedList}.
  */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -69,11 +70,17 @@ public final class ExternalLists implements AutoCloseable {
     /** How long clients wait for a new file before its saved copy is used in the meantime. */
     static final Duration SAVED_COPY_DELAY = Duration.ofSeconds(5);
 
+    /** How long clients wait for a missing file that no other load balancer knows, because its filter may be on the way. */
+    private static final Duration UNKNOWN_FILE_WAIT = Duration.ofSeconds(5);
+
     /** Limits the threads that a hung disk can block. The limit applies to each file, so other files stay readable. */
     private static final int MAX_READS_PER_FILE = 2;
 
     private static final int MAX_ADDRESSES_PER_NAME = 64;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Postpones a list while it is being updated, so that a request for another update can be told apart. */
+    private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
 
     /** How long a list outlives its last filter, for requests that began under the previous configuration. */
     private static final Duration GRACE = Duration.ofSeconds(10);
@@ -121,7 +128,7 @@ public final class ExternalLists implements AutoCloseable {
     private final HostLookup lookup;
     private final StateDirectory saved;
     private final Supplier<AllowedDirs> allowedDirs;
-    private final Function<String, Optional<String>> authors;
+    private final ListExchange exchange;
     private final long heapBytes;
     private final LongConsumer changed;
     private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
@@ -136,7 +143,6 @@ public final class ExternalLists implements AutoCloseable {
      * @param loaders runs each task on a thread of its own
      * @param saved holds the last good contents of each list for the next process
      * @param allowedDirs other users may write to these directories, so symbolic links must not lead out of them
-     * @param authors returns the load balancer that has named a file, if it is another one
      * @param heapBytes the heap for all files together; an update briefly needs up to the same amount again
      * @param changed receives the heap in use after each change, and must arrange for another call of {@link #bind}
      */
@@ -146,7 +152,7 @@ public final class ExternalLists implements AutoCloseable {
             HostLookup lookup,
             StateDirectory saved,
             Supplier<AllowedDirs> allowedDirs,
-            Function<String, Optional<String>> authors,
+            ListExchange exchange,
             long heapBytes,
             LongConsumer changed) {
         this.timer = timer;
@@ -154,11 +160,25 @@ public final class ExternalLists implements AutoCloseable {
         this.lookup = lookup;
         this.saved = saved;
         this.allowedDirs = allowedDirs;
-        this.authors = authors;
+        this.exchange = exchange;
         this.heapBytes = heapBytes;
         this.changed = changed;
         timer.repeat(TICK, this::startDueUpdates);
         timer.repeat(Duration.ofMinutes(1), this::deleteUnusedCopies);
+        exchange.open(this::sharedList, this::updateCopiesNow);
+    }
+
+    private synchronized Optional<SharedList> sharedList(String entry) {
+        return Optional.ofNullable(lists.get(new Name(Kind.FILE, entry))).map(list -> list.shared);
+    }
+
+    private synchronized void updateCopiesNow(Predicate<String> entries) {
+        for (WatchedList list : lists.values()) {
+            if (list.lacksFile && entries.test(list.name.entry())) {
+                list.dueNanos = timer.nanoTime();
+            }
+        }
+        startDueUpdates();
     }
 
     /**
@@ -306,6 +326,7 @@ public final class ExternalLists implements AutoCloseable {
             if (!closed && !loading.contains(name) && countOfKind(loading, name) < name.kind().maxThreads) {
                 loaders.execute(list::update);
                 loading.add(name);
+                list.dueNanos = now + NEVER_NANOS;
             }
         }
     }
@@ -313,8 +334,13 @@ public final class ExternalLists implements AutoCloseable {
     private synchronized void finishUpdate(WatchedList list) {
         loading.remove(list.name);
         list.attempted = list.networks != null || list.problem != null;
-        list.dueNanos = timer.nanoTime() + (list.name.kind() == Kind.FILE ? FILE_INTERVAL : LOOKUP_INTERVAL).toNanos();
-        endWait(list);
+        boolean expectsCopy = list.lacksFile && list.isPending();
+        Duration interval = list.name.kind() == Kind.FILE ? FILE_INTERVAL : LOOKUP_INTERVAL;
+        long now = timer.nanoTime();
+        list.dueNanos = now + Math.min(list.dueNanos - now, (expectsCopy ? TICK : interval).toNanos());
+        if (!expectsCopy) {
+            endWait(list);
+        }
         startDueUpdates();
     }
 
@@ -333,6 +359,17 @@ public final class ExternalLists implements AutoCloseable {
             publish(list, contents.networks());
             endWait(list);
         }
+    }
+
+    private synchronized void publishCopy(WatchedList list, ListVersion copy) {
+        NetworkSet listed = copy.listed().map(ListVersion.Networks::set).orElse(null);
+        if (list.listed != listed) {
+            publishListed(list, listed);
+        }
+        if (list.networks != copy.good().set()) {
+            publish(list, copy.good().set());
+        }
+        endWait(list);
     }
 
     private synchronized void publishListed(WatchedList list, @Nullable NetworkSet listed) {
@@ -392,6 +429,7 @@ public final class ExternalLists implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         timer.close();
+        exchange.close();
         lists.values().forEach(this::endWait);
     }
 
@@ -434,8 +472,10 @@ public final class ExternalLists implements AutoCloseable {
         /** The networks that it has now, or null if it cannot be read. Usually the same set as {@code networks}. */
         volatile @Nullable NetworkSet listed;
 
-        /** The load balancer that has named the file, if it is another one. */
-        volatile Optional<String> author = Optional.empty();
+        final SharedList shared;
+
+        /** Whether the file is missing here, so that the networks come from another load balancer. */
+        volatile boolean lacksFile;
 
         volatile @Nullable Problem problem;
         volatile boolean attempted;
@@ -455,22 +495,21 @@ public final class ExternalLists implements AutoCloseable {
         private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), MAX_READS_PER_FILE);
         private List<String> addresses = List.of();
         private final PolledFile<FileStamp> polled = new PolledFile<>();
+        private final long createdNanos = timer.nanoTime();
+        private Instant modified = Instant.EPOCH;
         private long readNanos;
         private long stableNanos = timer.nanoTime();
 
         WatchedList(Name name) {
             this.name = name;
             this.awaited = !closed;
+            this.shared = new SharedList(name.entry(), exchange, new SavedList(saved, name.savedAs()));
         }
 
         @Override
         public @Nullable NetworkSet networks() {
             // A saved copy may be out of date, so it is used only after the wait has ended.
-            if (awaited) {
-                return null;
-            }
-            NetworkSet good = networks;
-            return good == null && author.isPresent() ? NetworkSet.NONE : good;
+            return awaited ? null : networks;
         }
 
         @Override
@@ -504,7 +543,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         void forget() {
-            author = Optional.empty();
+            shared.forget();
             networks = null;
             listed = null;
         }
@@ -522,8 +561,7 @@ public final class ExternalLists implements AutoCloseable {
         void update() {
             try {
                 if (name.kind() == Kind.FILE) {
-                    author = authors.apply(name.path());
-                    pollFile(PathText.parse(name.path()));
+                    pollFileOrCopy();
                 } else {
                     resolve();
                 }
@@ -534,8 +572,54 @@ public final class ExternalLists implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 fail("It cannot be read: " + UntrustedText.printable(IoErrorText.text(e)));
             } finally {
-                finishUpdate(this);
+                try {
+                    if (name.kind() == Kind.FILE && !lacksFile) {
+                        shared.ownFilePolled(networks, listed, modified);
+                    }
+                } finally {
+                    finishUpdate(this);
+                }
             }
+        }
+
+        private void pollFileOrCopy() throws IOException {
+            try {
+                pollFile(PathText.parse(name.path()));
+            } catch (NoSuchFileException missing) {
+                // An editor may be replacing the file, so the first poll that misses it changes nothing.
+                if (!lacksFile && listed != null && problem == null) {
+                    throw missing;
+                }
+                lacksFile = true;
+                updateCopy();
+            }
+        }
+
+        private void updateCopy() throws IOException {
+            List<Long> reserved = new ArrayList<>();
+            try {
+                SharedList.Copy copy = shared.findCopy(bytes -> {
+                    reserve(this, bytes);
+                    reserved.add(bytes);
+                });
+                if (copy.version().isPresent()) {
+                    publishCopy(this, copy.version().get());
+                    shared.use(copy.version().get());
+                } else if (isWorthWaiting(copy.prospect())) {
+                    return;
+                }
+                copy.fault().ifPresentOrElse(this::fail, () -> problem = null);
+            } finally {
+                reserved.forEach(bytes -> release(this, bytes));
+            }
+        }
+
+        private boolean isWorthWaiting(SharedList.Prospect prospect) {
+            return switch (prospect) {
+                case NONE -> false;
+                case POSSIBLE -> awaited && timer.nanoTime() - createdNanos < UNKNOWN_FILE_WAIT.toNanos();
+                case LIKELY -> awaited;
+            };
         }
 
         private InetAddress[] lookUp() throws IOException {
@@ -593,7 +677,9 @@ public final class ExternalLists implements AutoCloseable {
             try {
                 return reader.read(() -> ListFile.check(named, allowedDirs.get()));
             } catch (IOException e) {
-                forgetIfFailedBefore();
+                if (!(e instanceof NoSuchFileException)) {
+                    forgetIfFailedBefore();
+                }
                 polled.reset();
                 stableNanos = timer.nanoTime();
                 throw e;
@@ -606,7 +692,10 @@ public final class ExternalLists implements AutoCloseable {
             ListFile.Contents contents;
             try {
                 contents = readAndPublish(file).orElse(null);
+            } catch (NoSuchFileException deleted) {
+                contents = null;
             } catch (IOException e) {
+                lacksFile = false;
                 publishListed(this, null);
                 throw e;
             }
@@ -617,10 +706,11 @@ public final class ExternalLists implements AutoCloseable {
                 }
                 return;
             }
+            lacksFile = false;
+            modified = file.stamp().modified().toInstant();
             NetworkSet read = contents.whole();
             problem = null;
             log.info("loaded the address list {} (networks: {})", this, read.size());
-            save(read);
         }
 
         /** Returns empty if the file has changed since it was checked. */
@@ -642,10 +732,9 @@ public final class ExternalLists implements AutoCloseable {
                             + 2 * FILE_INTERVAL.toSeconds() + " seconds");
         }
 
-        /** Saves the networks themselves, because the file may have been replaced with something else by now. */
         private void save(NetworkSet next) {
             try {
-                saved.write(name.savedAs(), ListFile.contents(next));
+                saved.write(name.savedAs(), ListFile.contents("The last addresses of a host name.", next));
             } catch (IOException e) {
                 warn("cannot be saved for the next start: " + IoErrorText.text(e));
             }
@@ -668,7 +757,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         private void restoreIfSlow() {
-            if (awaited) {
+            if (awaited && !lacksFile) {
                 loaders.execute(this::restoreIfPending);
             }
         }
@@ -691,18 +780,12 @@ public final class ExternalLists implements AutoCloseable {
         private void fail(String reason) {
             restoreIfPending();
             Problem next = networks == null
-                    ? unavailable(reason)
+                    ? AccessProblem.LIST_UNAVAILABLE.about(toString(), arg("reason", reason))
                     : AccessProblem.LIST_OUTDATED.about(toString(), arg("reason", reason));
             if (!next.equals(problem)) {
                 warn(next.message());
             }
             problem = next;
-        }
-
-        private Problem unavailable(String reason) {
-            return author.map(other -> AccessProblem.LIST_NOT_COPIED.about(
-                            UntrustedText.printable(name.path()), arg("other", other), arg("reason", reason)))
-                    .orElseGet(() -> AccessProblem.LIST_UNAVAILABLE.about(toString(), arg("reason", reason)));
         }
 
         @Override

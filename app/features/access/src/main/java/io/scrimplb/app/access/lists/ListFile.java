@@ -136,9 +136,9 @@ final class ListFile {
 
     /** Returns a set in the format that {@link #read} accepts. The text is generated while it is being read. */
     @SuppressWarnings("InputStreamSlowMultibyteRead") // The bytes come from memory.
-    static InputStream contents(NetworkSet networks) {
+    static InputStream contents(String comment, NetworkSet networks) {
         return new InputStream() {
-            private String text = "# The last good contents of an address list.\n";
+            private String text = "# " + comment + "\n";
             private int position;
             private int nextNetwork;
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IpLiteral;
@@ -60,7 +61,6 @@ class ExternalListsTest {
     private volatile long reserved;
     private volatile boolean updatesHang;
     private volatile Runnable onChange = () -> {};
-    private volatile String author;
     private ExternalLists lists;
     private ProxySpec bound = ProxySpec.empty();
 
@@ -73,7 +73,7 @@ class ExternalListsTest {
                 this::resolve,
                 new StateDirectory(directory.resolve("state")),
                 () -> AllowedDirs.unrestricted(List.of(directory)),
-                file -> Optional.ofNullable(author),
+                new ListExchange(new Peers(), timer),
                 HEAP_BYTES,
                 bytes -> {
                     reserved = bytes;
@@ -104,19 +104,6 @@ class ExternalListsTest {
         bind();
         poll(30);
         assertThat(directory.resolve("state")).isEmptyDirectory();
-    }
-
-    @Test
-    void theDenyListOfAnotherLoadBalancerRefusesNobodyUntilItIsCopied() throws Exception {
-        author = "lb1";
-        bind(new DenySpec(List.of("file:" + directory.resolve("list"))));
-        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1", "10.0.0.2");
-        assertThat(lists.problems().toString()).contains("lb1");
-
-        write("10.0.0.1\n");
-        poll(2);
-        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
-        assertThat(lists.problems()).isEmpty();
     }
 
     @Test

@@ -33,7 +33,7 @@ public final class ApplicationWarnings {
             FilterSchema.listFiles(entry).forEach((file, key) -> {
                 if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
                     warnings.add(entry.path(key) + ": " + PathText.printable(file)
-                            + " is not a readable file on this machine. Make sure that every load balancer can read it;"
+                            + " is not a readable file on this machine. Make sure that a load balancer has it;"
                             + " otherwise clients get 503");
                 }
             });

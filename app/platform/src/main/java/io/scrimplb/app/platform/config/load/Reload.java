@@ -27,10 +27,8 @@ import org.slf4j.LoggerFactory;
  * @param errors one-line error messages. Even a successful reload can have errors, such as an invalid application file
  * @param needRestart the changed keys that take effect only after a restart
  * @param changed the keys whose values differ from those that were loaded last, without the names nested in them
- * @param warnings what the operator has to do elsewhere, one line each
  */
-public record Reload(
-        boolean applied, List<String> errors, List<String> needRestart, List<String> changed, List<String> warnings) {
+public record Reload(boolean applied, List<String> errors, List<String> needRestart, List<String> changed) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
 
     /** The load balancer's core keys that cannot be changed without a restart. */
@@ -41,11 +39,6 @@ public record Reload(
         errors = List.copyOf(errors);
         needRestart = List.copyOf(needRestart);
         changed = List.copyOf(changed);
-        warnings = List.copyOf(warnings);
-    }
-
-    public Reload(boolean applied, List<String> errors, List<String> needRestart, List<String> changed) {
-        this(applied, errors, needRestart, changed, List.of());
     }
 
     /** Reloads any valid configuration, and logs the result. */
@@ -95,11 +88,7 @@ public record Reload(
         List<String> all = new ArrayList<>(errors);
         loaded.readApplicationFiles(files.map(own -> own.path("")))
                 .forEach(reading -> all.addAll(lines(reading.problems())));
-        return new Reload(applied, all, needRestart, changed, warnings);
-    }
-
-    public Reload withWarnings(List<String> lines) {
-        return new Reload(applied, errors, needRestart, changed, lines);
+        return new Reload(applied, all, needRestart, changed);
     }
 
     private static List<String> lines(List<Problem> problems) {

@@ -195,7 +195,7 @@ public final class FilterSchema {
                             "allow",
                             ProxyNetworks.CLIENTS,
                             "Clients that may use the application, given as addresses, networks, host names,"
-                                    + " file:PATH (a list on the load balancer, with one network per line) or the preset"
+                                    + " file:PATH (a list on any load balancer, with one network per line) or the preset"
                                     + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
                                     + " are closed, and with 'udp' their datagrams are dropped."),
                     lists -> List.of(new AllowSpec(clients(lists))),
