@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
+import java.util.function.Supplier;
 
 /** Saves and shares the {@link FileDefaults} of all load balancers, and makes this one unready if it lacks them. Thread-safe. */
 public final class FileDefaultsTable implements Feature {
@@ -45,6 +46,10 @@ public final class FileDefaultsTable implements Feature {
     private final Worker worker = Worker.named("file-defaults");
     private final MapStorage<FileDefaults> storage;
     private final ReplicatedTable<FileDefaults> table;
+
+    // Used on the worker.
+    private int reloadsInProgress;
+    private boolean isUnsent;
 
     /** @param registry used directly only by {@link #open}, which runs before the control thread starts */
     public FileDefaultsTable(
@@ -88,7 +93,8 @@ public final class FileDefaultsTable implements Feature {
         registry.setAllDefaults(storage.values());
         registry.onDefaultsChanged(entry -> worker.execute(() -> {
             storage.merge(List.of(entry));
-            table.push(List.of(entry));
+            isUnsent = true;
+            sendOwnEntry();
         }));
         storage.onChange(changes -> {
             var unused = control.change(known -> known.setAllDefaults(storage.values()));
@@ -100,6 +106,29 @@ public final class FileDefaultsTable implements Feature {
                         || problem.code() == RoutingProblem.DEFAULT_FILTERS_UNREAD)
                 .map(Problem::message)
                 .toList());
+    }
+
+    /**
+     * Runs a reload that passes its settings to the other load balancers, and only then sends them this one's entry. They
+     * would answer 503 if they learnt that a filter is required before they had received it.
+     */
+    public <T> T sendAfter(Supplier<T> reload) {
+        worker.execute(() -> reloadsInProgress++);
+        try {
+            return reload.get();
+        } finally {
+            worker.execute(() -> {
+                reloadsInProgress--;
+                sendOwnEntry();
+            });
+        }
+    }
+
+    private void sendOwnEntry() {
+        if (isUnsent && reloadsInProgress == 0) {
+            isUnsent = false;
+            table.push(storage.get(id).stream().toList());
+        }
     }
 
     /** Replaces this load balancer's entry. The future completes once it is saved and in force. */

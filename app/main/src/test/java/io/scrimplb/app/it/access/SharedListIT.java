@@ -99,7 +99,7 @@ class SharedListIT {
         Site.replace(directory.resolve(name + "/lb.yaml"), """
                 %s
                 bind-address: 127.0.0.1
-                load-balancer-config: {state-dir: %s%s,
+                load-balancer-config: {listen-address: 127.0.0.1, state-dir: %s%s,
                   static-backends: [{name: web, domains: web.test, listen-port: %d, filters: [{respond: {body: web}}]}]}
                 """.formatted(
                         top, directory.resolve(name + "/state"), settings, http));

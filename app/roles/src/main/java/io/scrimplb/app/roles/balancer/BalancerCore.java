@@ -493,6 +493,10 @@ public final class BalancerCore {
 
     /** Reloads the configuration file and blocks until the proxy uses it. */
     public Reload reload() {
+        return defaults.sendAfter(this::reloadAndPublish);
+    }
+
+    private Reload reloadAndPublish() {
         Reload result = reloads.reload(
                 proxy.openAddresses(), fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
