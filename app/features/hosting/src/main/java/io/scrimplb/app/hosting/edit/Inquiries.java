@@ -1,17 +1,13 @@
 package io.scrimplb.app.hosting.edit;
 
-import static io.scrimplb.app.model.problem.ProblemCode.arg;
-
 import io.scrimplb.app.hosting.announce.Announcer;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
-import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.store.EditedDefinitions;
 import io.scrimplb.app.platform.store.Verdict;
-import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.ClusterView;
@@ -32,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -61,9 +56,6 @@ public final class Inquiries implements MembershipEvents {
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
-
-    /** The names of the load balancers that got the last inquiry. Any of them may have answered. */
-    private final Set<String> lastAsked = new TreeSet<>();
 
     public Inquiries(
             Announcer announcer, Optional<ContainerWatcher> containers, Supplier<Optional<Membership>> cluster) {
@@ -105,28 +97,18 @@ public final class Inquiries implements MembershipEvents {
     }
 
     /** Asks a load balancer whether clients can use an application. The notes say what is wrong or was not verified. */
-    public synchronized Placement examine(String name) throws RefusedException {
+    public Placement examine(String name) throws RefusedException {
         List<String> faults =
                 announcer.unusableTargets(name).stream().map(Problem::details).toList();
-        Placement answer = ask(new Inquiry(++lastNumber, Inquiry.Question.CHECKING, name, ""));
+        Placement answer = ask(Inquiry.Question.CHECKING, name, "");
         // A load balancer cannot test what is behind a tunnel or a socket.
         return faults.isEmpty() || answer.state() == Placement.State.FAULTY
                 ? answer
                 : new Placement(answer.number(), Placement.State.FAULTY, faults);
     }
 
-    synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
-        try {
-            return ask(new Inquiry(++lastNumber, question, definition.name(), encode(definition)));
-        } catch (RefusedException e) {
-            boolean isEarlierBuild =
-                    String.valueOf(e.getMessage()).contains(SettingsSchema.PUBLIC.name() + ": unknown");
-            throw isEarlierBuild
-                    ? new RefusedException(RegistryProblem.ADD_NEEDS_UPGRADE
-                            .of(arg("balancer", String.join(" or ", lastAsked)))
-                            .details())
-                    : e;
-        }
+    Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
+        return ask(question, definition.name(), encode(definition));
     }
 
     private String encode(Application definition) {
@@ -149,21 +131,18 @@ public final class Inquiries implements MembershipEvents {
     }
 
     /** Repeats an inquiry until it is answered or times out. A {@code SERVING} inquiry also waits for the routes. */
-    private Placement ask(Inquiry inquiry) throws RefusedException {
+    private synchronized Placement ask(Inquiry.Question question, String subject, String definition)
+            throws RefusedException {
+        var inquiry = new Inquiry(++lastNumber, question, subject, definition);
+        Set<Long> awaited = Set.of(inquiry.number());
         TimeLimit limit = new TimeLimit(PATIENCE);
         boolean answered = false;
         answers.clear();
         for (int round = 1; !limit.isOver(); round++) {
             inquire(inquiry, round);
-            long next = System.nanoTime() + ASK_AGAIN.after(round).toNanos();
-            for (Placement answer = poll(next); answer != null; answer = poll(next)) {
-                if (answer.number() != inquiry.number()) {
-                    continue;
-                }
-                if (answer.state() == Placement.State.REFUSED) {
-                    throw new RefusedException(String.join(" ", answer.notes()));
-                }
-                if (answer.state() != Placement.State.FREE || inquiry.question() != Inquiry.Question.SERVING) {
+            var delay = new TimeLimit(ASK_AGAIN.after(round));
+            for (Placement answer = await(awaited, delay); answer != null; answer = await(awaited, delay)) {
+                if (answer.state() != Placement.State.FREE || question != Inquiry.Question.SERVING) {
                     return answer;
                 }
                 answered = true;
@@ -172,7 +151,7 @@ public final class Inquiries implements MembershipEvents {
         throw new RefusedException(
                 answered
                         ? "the load balancer does not serve it: "
-                                + announcer.problems(inquiry.subject()).stream()
+                                + announcer.problems(subject).stream()
                                         .findFirst()
                                         .orElse("check 'scrimp status' for the reason")
                         : NO_ANSWER);
@@ -188,19 +167,22 @@ public final class Inquiries implements MembershipEvents {
             ClusterView view = joined.view();
             List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : view.loadBalancers();
             if (!asked.isEmpty()) {
-                Member balancer = asked.get(round % asked.size());
-                if (round == 1) {
-                    lastAsked.clear();
-                }
-                lastAsked.add(balancer.name());
-                joined.inquire(balancer.id(), inquiry);
+                joined.inquire(asked.get(round % asked.size()).id(), inquiry);
             }
         });
     }
 
-    private @Nullable Placement poll(long untilNanos) throws RefusedException {
+    /** Returns the next answer to one of the numbered inquiries, or null if none arrives in time. */
+    private @Nullable Placement await(Set<Long> numbers, TimeLimit limit) throws RefusedException {
         try {
-            return answers.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            Placement answer;
+            do {
+                answer = answers.poll(limit.left().toNanos(), TimeUnit.NANOSECONDS);
+            } while (answer != null && !numbers.contains(answer.number()));
+            if (answer != null && answer.state() == Placement.State.REFUSED) {
+                throw new RefusedException(String.join(" ", answer.notes()));
+            }
+            return answer;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new RefusedException("this process is shutting down");
@@ -212,9 +194,7 @@ public final class Inquiries implements MembershipEvents {
      * get the announcement when they return, so that is no failure.
      */
     public synchronized void awaitRoutes() {
-        if (cluster.get()
-                .filter(joined -> !joined.view().loadBalancers().isEmpty())
-                .isEmpty()) {
+        if (loadBalancers().isEmpty()) {
             return;
         }
         try {
@@ -244,8 +224,7 @@ public final class Inquiries implements MembershipEvents {
         // A load balancer is certain to get its own answer, which takes long if it has to change thousands of guards.
         for (int round = 1; !limit.isOver() || lacksOwnAnswer(numbers, received.keySet()); round++) {
             Set<Long> awaited = new HashSet<>();
-            for (Member balancer :
-                    cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of())) {
+            for (Member balancer : loadBalancers()) {
                 long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
                 if (!received.containsKey(number)) {
                     awaited.add(number);
@@ -256,7 +235,14 @@ public final class Inquiries implements MembershipEvents {
             if (awaited.isEmpty() && !received.isEmpty()) {
                 break;
             }
-            received.putAll(collect(awaited, ASK_AGAIN.after(round)));
+            var delay = new TimeLimit(ASK_AGAIN.after(round));
+            for (Placement answer = await(awaited, delay); answer != null; answer = await(awaited, delay)) {
+                received.put(answer.number(), answer);
+                awaited.remove(answer.number());
+                if (awaited.isEmpty()) {
+                    break;
+                }
+            }
         }
         if (received.isEmpty()) {
             throw new RefusedException(NO_ANSWER);
@@ -274,22 +260,7 @@ public final class Inquiries implements MembershipEvents {
                 .isPresent();
     }
 
-    /** Returns the first answer to each of the numbered inquiries that is answered in time. */
-    private Map<Long, Placement> collect(Set<Long> numbers, Duration limit) throws RefusedException {
-        long end = System.nanoTime() + limit.toNanos();
-        Map<Long, Placement> received = new HashMap<>();
-        for (Placement answer = poll(end); answer != null; answer = poll(end)) {
-            if (!numbers.contains(answer.number())) {
-                continue;
-            }
-            if (answer.state() == Placement.State.REFUSED) {
-                throw new RefusedException(String.join(" ", answer.notes()));
-            }
-            received.putIfAbsent(answer.number(), answer);
-            if (received.size() == numbers.size()) {
-                break;
-            }
-        }
-        return received;
+    private List<Member> loadBalancers() {
+        return cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of());
     }
 }
