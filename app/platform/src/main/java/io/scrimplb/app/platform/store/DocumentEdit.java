@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.store;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import java.util.Optional;
@@ -27,6 +28,15 @@ public record DocumentEdit(
     @Override
     public String place() {
         return key.toString();
+    }
+
+    /** Returns the keys before the edit, which are none if the document does not exist. */
+    public ObjectNode keysBefore() {
+        return DocumentContent.read(textBefore.orElse("{}"));
+    }
+
+    public ObjectNode keysAfter() {
+        return DocumentContent.read(textAfter.orElse("{}"));
     }
 
     /** Returns whether the document defines an application, as opposed to holding settings for it. */

@@ -157,9 +157,7 @@ public final class ApplicationFiles implements ApplicationSource {
 
     /** Extends {@code allowed-dirs}, and returns a note for the operator about each path. */
     public synchronized List<String> allow(List<Path> paths) throws IOException {
-        if (paths.isEmpty()) {
-            return List.of();
-        }
+
         AddedDirs added = addedDirs();
         added.write(Stream.concat(added.read().stream(), paths.stream()).toList());
         return paths.stream()
@@ -170,12 +168,9 @@ public final class ApplicationFiles implements ApplicationSource {
     /** Undoes {@link #allow}. */
     public synchronized void disallow(List<Path> paths) {
         try {
-            if (!paths.isEmpty()) {
-                AddedDirs added = addedDirs();
-                added.write(added.read().stream()
-                        .filter(path -> !paths.contains(path))
-                        .toList());
-            }
+            AddedDirs added = addedDirs();
+            added.write(
+                    added.read().stream().filter(path -> !paths.contains(path)).toList());
         } catch (IOException e) {
             log.warn("cannot remove {} from allowed-dirs: {}", paths, IoErrorText.text(e));
         }

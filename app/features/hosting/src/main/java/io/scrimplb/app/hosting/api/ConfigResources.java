@@ -162,21 +162,19 @@ public final class ConfigResources {
 
     private Reply read(AdminRequest request, DocumentKey key) {
         Document document = document(key);
-        if (document.content().isEmpty()) {
-            throw new NoSuchElementException(missing(key));
-        }
-        return Reply.json(200, (document.content().get() + "\n").getBytes(StandardCharsets.UTF_8))
+        String content = document.content().orElseThrow(() -> missing(key));
+        return Reply.json(200, (content + "\n").getBytes(StandardCharsets.UTF_8))
                 .with("ETag", RevisionJson.tag(document.current()));
     }
 
-    private static String missing(DocumentKey key) {
-        return "there is no document " + key + "; GET " + ALL + " lists all documents";
+    private static NoSuchElementException missing(DocumentKey key) {
+        return new NoSuchElementException("there is no document " + key + "; GET " + ALL + " lists all documents");
     }
 
     private Reply revisions(AdminRequest request, DocumentKey key) {
         List<Revision> history = store.history(key);
         if (history.isEmpty()) {
-            throw new NoSuchElementException(missing(key));
+            throw missing(key);
         }
         Document document = document(key);
         List<HistoryEntry> revisions = history.stream()
@@ -186,11 +184,7 @@ public final class ConfigResources {
     }
 
     private Document document(DocumentKey key) {
-        Document document = store.current().documents().get(key);
-        if (document == null) {
-            throw new NoSuchElementException(missing(key));
-        }
-        return document;
+        return Optional.ofNullable(store.current().documents().get(key)).orElseThrow(() -> missing(key));
     }
 
     /**
@@ -234,7 +228,7 @@ public final class ConfigResources {
 
     private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {
         if (store.current().content(key).isEmpty()) {
-            throw new NoSuchElementException(missing(key));
+            throw missing(key);
         }
         return save(request, key, Optional.empty(), expected(request, key), consent(request, Json.object()));
     }
@@ -351,9 +345,7 @@ public final class ConfigResources {
             if (request.isDryRun()) {
                 List<LostProtection> lost = editor.check(edit).lostProtection();
                 DocumentEdit document = edit.documents().get(0);
-                List<JsonDiff> changes = JsonDiff.between(
-                        DocumentContent.read(document.textBefore().orElse("{}")),
-                        DocumentContent.read(document.textAfter().orElse("{}")));
+                List<JsonDiff> changes = JsonDiff.between(document.keysBefore(), document.keysAfter());
                 return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes, lost));
             }
             Editor.Outcome outcome = editor.apply(edit, Author.of(request));

@@ -83,9 +83,7 @@ final class EditEvents {
                 ? edit.writes().size() == 1
                 : settings.key().kind().equals(DocumentSchema.APPLICATIONS);
         return isOfSubject
-                ? ChangeSummary.between(
-                        DocumentContent.read(settings.textBefore().orElse("{}")),
-                        DocumentContent.read(settings.textAfter().orElse("{}")))
+                ? ChangeSummary.between(settings.keysBefore(), settings.keysAfter())
                 : settings.key() + " changed";
     }
 

@@ -2,12 +2,9 @@ package io.scrimplb.app.hosting.edit;
 
 import io.scrimplb.app.hosting.edit.ChangeSet.Scrutiny;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.admin.Change;
-import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentEdit;
-import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.EditedDefinitions;
 import io.scrimplb.app.platform.store.PlaceEdit;
 import io.scrimplb.app.platform.store.Revision;
@@ -86,7 +83,6 @@ public final class Editor {
     }
 
     private Verdict check(ChangeSet edit, boolean plans) throws RefusedException, StoreException {
-
         for (FileEdit file : edit.files()) {
             if (!file.before().reread().text().equals(file.before().text())) {
                 throw outdated(file.before().path().toString());
@@ -156,9 +152,8 @@ public final class Editor {
                 .filter(Set.copyOf(edit.writes())::contains)
                 .toList();
         List<String> toClear = edit.removed().stream()
-                .filter(name -> documents
-                        .filter(shared -> shared.cleaner().hasKeysToClear(name))
-                        .isPresent())
+                .filter(name ->
+                        documents.isPresent() && documents.get().cleaner().hasKeysToClear(name))
                 .toList();
         boolean isOneDocument = writes.size() == 1 && edit.documents().size() == 1 && toClear.isEmpty();
         var events = new EditEvents(edit, author);
@@ -192,7 +187,17 @@ public final class Editor {
         saved.map(SaveResult::replication)
                 .filter(replication -> !replication.missing().isEmpty())
                 .ifPresent(replication -> notes.add(replication.message()));
-        List<DocumentEdit> cleared = finishRemovals(edit, toClear, writer, notes);
+        if (edit.scrutiny() == Scrutiny.SERVED) {
+            edit.removed().forEach(name -> notes.addAll(reportRemoval(name)));
+        }
+        List<UndoRecord.Place> cleared = new ArrayList<>();
+        for (String name : toClear) {
+            documents
+                    .orElseThrow()
+                    .clearOverride(name, writer, notes)
+                    .map(UndoRecord.Place::of)
+                    .ifPresent(cleared::add);
+        }
         if (isOneDocument || writes.isEmpty()) {
             return new Outcome(
                     served,
@@ -207,9 +212,7 @@ public final class Editor {
                 && !edit.subject().isEmpty()
                 && edit.files().stream().allMatch(file -> file.before().errors().isEmpty());
         if (isUndoable) {
-            var unused = records.get()
-                    .put(record.finished(
-                            cleared.stream().map(UndoRecord.Place::of).toList()));
+            var unused = records.get().put(record.finished(cleared));
         }
         records.ifPresent(kept -> kept.forget(record));
         return new Outcome(
@@ -358,37 +361,16 @@ public final class Editor {
                 documents.map(shared -> shared.store().current()).orElse(Configuration.EMPTY));
     }
 
-    /** Tells the load balancers what was removed on purpose. Returns what that has changed in the overrides. */
-    private List<DocumentEdit> finishRemovals(ChangeSet edit, List<String> toClear, Author author, List<String> notes) {
-        Optional<Configuration> before = documents.map(shared -> shared.store().current());
-        for (String name : edit.removed()) {
-            try {
-                Optional<String> other =
-                        edit.scrutiny() == Scrutiny.SERVED ? files.otherDefinition(name) : Optional.empty();
-                other.ifPresent(notes::add);
-                if (edit.scrutiny() == Scrutiny.SERVED && other.isEmpty()) {
-                    notes.addAll(
-                            inquiries.askAll(Inquiry.Question.REMOVING, name).notes());
-                }
-            } catch (RefusedException e) {
-                notes.add(String.valueOf(e.getMessage()));
-            }
+    /** Tells the load balancers that an application was removed on purpose. Returns notes, because the edit is saved already. */
+    private List<String> reportRemoval(String name) {
+        Optional<String> other = files.otherDefinition(name);
+        try {
+            return other.isPresent()
+                    ? List.of(other.get())
+                    : inquiries.askAll(Inquiry.Question.REMOVING, name).notes();
+        } catch (RefusedException e) {
+            return List.of(String.valueOf(e.getMessage()));
         }
-        List<DocumentEdit> cleared = new ArrayList<>();
-        for (String name : toClear) {
-            clearOverride(name, author).ifPresent(notes::add);
-            var key = new DocumentKey(DocumentSchema.APPLICATIONS, name);
-            Optional<String> content = documents.orElseThrow().store().current().content(key);
-            if (!content.equals(before.orElseThrow().content(key))) {
-                cleared.add(DocumentEdit.of(before.orElseThrow(), key, content, Consent.NONE));
-            }
-        }
-        return cleared;
-    }
-
-    private Optional<String> clearOverride(String name, Author author) {
-        return documents.flatMap(
-                shared -> shared.cleaner().clearAfterRemoval(name, author.name(), author.comment(), true));
     }
 
     /**
@@ -399,10 +381,11 @@ public final class Editor {
      */
     public synchronized Optional<List<String>> forget(String name, Author author) throws RefusedException {
         Placement answer = inquiries.askAll(Inquiry.Question.REMOVING, name);
-        Optional<String> cleared = clearOverride(name, new Author(author.name(), ""));
-        if (answer.state() == Placement.State.RELEASED || cleared.isPresent()) {
-            return Optional.of(
-                    Stream.concat(cleared.stream(), answer.notes().stream()).toList());
+        List<String> notes = new ArrayList<>();
+        documents.ifPresent(shared -> shared.clearOverride(name, new Author(author.name(), ""), notes));
+        if (answer.state() == Placement.State.RELEASED || !notes.isEmpty()) {
+            notes.addAll(answer.notes());
+            return Optional.of(notes);
         }
         if (!answer.notes().isEmpty()) {
             throw new RefusedException("it is already gone. " + String.join("; ", answer.notes()));

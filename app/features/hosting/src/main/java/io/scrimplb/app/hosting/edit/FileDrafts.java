@@ -67,10 +67,10 @@ public final class FileDrafts {
      *     file
      */
     public Optional<ApplicationFile> file(String name) throws RefusedException {
-        Optional<ValueOrigin> elsewhere = announcer.origin(name).filter(origin -> !files.defines(name, origin));
-        if (elsewhere.isPresent()) {
-            throw new RefusedException(whereToChange(elsewhere.get()));
-        }
+        RefusedException.throwIf(announcer
+                .origin(name)
+                .filter(origin -> !files.defines(name, origin))
+                .map(FileDrafts::whereToChange));
         return files.find(name);
     }
 
@@ -116,16 +116,11 @@ public final class FileDrafts {
         Optional<ApplicationFile> present = file(name);
         boolean setsTarget = !flag.target().isEmpty() || settings.hasNonNull(LocalTargetSchema.ADDRESS.name());
         try {
-            if (present.isEmpty()) {
-                ApplicationFile created =
-                        files.create(name).with(flag, settings).withMissingDirsAllowed();
-                return withContainer(checked(new FileEdit(name, created.deleted(), created, setsTarget)));
-            }
-            ApplicationFile before = valid(present.get(), name);
-            // The file was valid, so any path outside allowed-dirs comes from the caller.
-            FileEdit change = checked(
-                    new FileEdit(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
-            return setsTarget ? withContainer(change) : change;
+            ApplicationFile start = present.isEmpty() ? files.create(name) : valid(present.get(), name);
+            // The file is new or was valid, so any path outside allowed-dirs comes from the caller.
+            ApplicationFile after = start.with(flag, settings).withMissingDirsAllowed();
+            FileEdit change = checked(new FileEdit(name, present.orElseGet(after::deleted), after, setsTarget));
+            return present.isEmpty() || setsTarget ? withContainer(change) : change;
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
@@ -203,7 +198,8 @@ public final class FileDrafts {
                 + cause.getMessage() + "; make the change yourself with: scrimp edit " + QuotedText.forShell(name));
     }
 
-    private static void refuse(List<Problem> errors) {
+    /** @throws IllegalArgumentException with one line per error, if there is any */
+    static void refuse(List<Problem> errors) {
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(
                     errors.stream().map(Problem::toString).collect(Collectors.joining("\n")));

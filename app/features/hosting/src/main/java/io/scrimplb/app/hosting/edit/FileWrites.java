@@ -54,10 +54,7 @@ public final class FileWrites {
             throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has finished");
         }
         for (LocalTarget target : change.newLocalTargets()) {
-            Optional<String> fault = fault(target);
-            if (fault.isPresent()) {
-                throw new RefusedException(fault.get());
-            }
+            RefusedException.throwIf(fault(target));
         }
         for (Application application : change.changed()) {
             Optional<ApplicationFile> home = drafts.file(application.name());
@@ -71,12 +68,9 @@ public final class FileWrites {
 
     /** Refuses the new targets and list files that cannot work on this machine. */
     private static void checkTargets(FileEdit change) throws RefusedException {
-        Optional<String> refusal = change.newTargets()
+        RefusedException.throwIf(change.newTargets()
                 .flatMap(target -> EndpointProblems.refusalInContainer(target).stream())
-                .findFirst();
-        if (refusal.isPresent()) {
-            throw new RefusedException(refusal.get());
-        }
+                .findFirst());
         for (String named : change.newListFiles()) {
             Path file = PathText.parse(named);
             if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
@@ -89,10 +83,7 @@ public final class FileWrites {
     /** Refuses a new target that would expose the state directory, even if the target does not exist yet. */
     void checkExposure(FileEdit change) throws RefusedException {
         for (LocalTarget target : change.newLocalTargets()) {
-            Optional<String> exposure = exposure(pathOf(target));
-            if (exposure.isPresent()) {
-                throw new RefusedException(exposure.get());
-            }
+            RefusedException.throwIf(exposure(pathOf(target)));
         }
     }
 

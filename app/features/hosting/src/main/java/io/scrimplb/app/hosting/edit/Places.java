@@ -8,7 +8,6 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.config.SharedConfigReader;
@@ -32,7 +31,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -244,8 +242,8 @@ public final class Places {
     private ChangeSet planFile(Wanted wanted, ObjectNode settings, List<DocumentEdit> documents, Caller caller)
             throws RefusedException, StoreException {
         requireOwner(caller);
-        FileEdit typed = drafts.plan(wanted.flag(), settings).with(wanted.consent());
-        var edit = new ChangeSet(typed.name(), List.of(typed), documents, Scrutiny.SERVED);
+        ChangeSet edit = withFile(wanted, settings, documents);
+        FileEdit typed = edit.files().get(0);
         Application edited = typed.after().endpoints(typed.name()).get(0);
         List<Restriction> had = typed.before().endpoints(typed.name()).stream()
                 .limit(1)
@@ -264,11 +262,13 @@ public final class Places {
             return edit;
         }
         ObjectNode completed = settings.deepCopy().set(PUBLIC, opens ? BooleanNode.TRUE : NullNode.getInstance());
-        return new ChangeSet(
-                typed.name(),
-                List.of(drafts.plan(wanted.flag(), completed).with(wanted.consent())),
-                documents,
-                Scrutiny.SERVED);
+        return withFile(wanted, completed, documents);
+    }
+
+    private ChangeSet withFile(Wanted wanted, ObjectNode settings, List<DocumentEdit> documents)
+            throws RefusedException {
+        FileEdit file = drafts.plan(wanted.flag(), settings).with(wanted.consent());
+        return new ChangeSet(file.name(), List.of(file), documents, Scrutiny.SERVED);
     }
 
     private static void requireOwner(Caller caller) throws RefusedException {
@@ -285,10 +285,7 @@ public final class Places {
             throws RefusedException {
         // Apart from its container, the file may have no more than a document, which can name no paths of this machine.
         SharedConfigReader.Result read = parse(saved.name(), content.deepCopy().without("container"));
-        if (!read.problems().isEmpty()) {
-            throw new IllegalArgumentException(
-                    read.problems().stream().map(Problem::toString).collect(Collectors.joining("\n")));
-        }
+        FileDrafts.refuse(read.problems());
         boolean hasNewTarget = !wanted.flag().target().isEmpty()
                 || !targets(read)
                         .equals(saved.document()
@@ -310,9 +307,7 @@ public final class Places {
         }
         FileEdit file = drafts.plan(
                 ApplicationFlag.parseChange(saved.name()), content.deepCopy().without(DocumentSchema.LOCAL_TO.name()));
-        saved.document()
-                .ifPresent(former -> documents.add(
-                        DocumentEdit.of(saved.seen(), saved.documentKey(), Optional.empty(), Consent.NONE)));
+        saved.document().ifPresent(former -> documents.add(saved.deletionOfDocument()));
         return new ChangeSet(saved.name(), List.of(file), documents, Scrutiny.SERVED);
     }
 
@@ -346,9 +341,8 @@ public final class Places {
     /** Prepares the removal of an application's document or file. Returns empty if it has neither. */
     public Optional<ChangeSet> planRemoval(SavedApplication saved, Caller caller) throws RefusedException {
         if (saved.document().isPresent()) {
-            return Optional.of(ChangeSet.of(
-                    DocumentEdit.of(saved.seen(), saved.documentKey(), Optional.empty(), Consent.NONE),
-                    caller.ownsProcess() ? Scrutiny.SERVED : Scrutiny.VALID));
+            return Optional.of(
+                    ChangeSet.of(saved.deletionOfDocument(), caller.ownsProcess() ? Scrutiny.SERVED : Scrutiny.VALID));
         }
         Optional<ApplicationFile> file = caller.ownsProcess() ? drafts.file(saved.name()) : Optional.empty();
         return file.isEmpty()
@@ -362,8 +356,7 @@ public final class Places {
      * if they might act differently there; they then move with the definition.
      */
     public Optional<ChangeSet> planSharing(SavedApplication saved) throws RefusedException {
-        ObjectNode defined =
-                saved.keys().map(keys -> keys.<ObjectNode>deepCopy()).orElseGet(Json::object);
+        ObjectNode defined = saved.copyOfKeys();
         ObjectNode shared = defined.deepCopy().retain(SHAREABLE);
         ObjectNode override = saved.override();
         boolean mayInteract = ORDERED.stream().anyMatch(defined::has)

@@ -1,5 +1,7 @@
 package io.scrimplb.app.hosting.edit;
 
+import java.util.Optional;
+
 /** Thrown if something stands in the way of an edit. The message explains the reason to the user. */
 public final class RefusedException extends Exception {
 
@@ -7,5 +9,11 @@ public final class RefusedException extends Exception {
 
     public RefusedException(String message) {
         super(message);
+    }
+
+    static void throwIf(Optional<String> reason) throws RefusedException {
+        if (reason.isPresent()) {
+            throw new RefusedException(reason.get());
+        }
     }
 }

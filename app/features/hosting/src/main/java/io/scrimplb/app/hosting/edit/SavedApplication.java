@@ -3,6 +3,7 @@ package io.scrimplb.app.hosting.edit;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.app.platform.config.application.ApplicationFile;
@@ -12,6 +13,7 @@ import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.io.Json;
@@ -70,6 +72,14 @@ public record SavedApplication(
         return document().<JsonNode>map(Function.identity()).or(() -> file.flatMap(own -> own.keys(name)));
     }
 
+    ObjectNode copyOfKeys() {
+        return keys().map(keys -> keys.<ObjectNode>deepCopy()).orElseGet(Json::object);
+    }
+
+    DocumentEdit deletionOfDocument() {
+        return DocumentEdit.of(seen, documentKey(), Optional.empty(), Consent.NONE);
+    }
+
     /** Returns the path of the file, or the key of the document, that has the {@link #text}. */
     public String place() {
         return file.map(own -> own.path().toString())
@@ -97,7 +107,7 @@ public record SavedApplication(
 
     /** Returns the keys of the definition and of the override as one object, as a user edits them. */
     public ObjectNode settings() {
-        ObjectNode settings = keys().map(keys -> keys.<ObjectNode>deepCopy()).orElseGet(Json::object);
+        ObjectNode settings = copyOfKeys();
         if (!isEditable() && definitionSaysPublic()) {
             settings.put(SettingsSchema.PUBLIC.name(), true);
         }

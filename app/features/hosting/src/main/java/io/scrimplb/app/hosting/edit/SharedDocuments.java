@@ -3,6 +3,7 @@ package io.scrimplb.app.hosting.edit;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.platform.api.OverrideCleaner;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.store.ConfigStore;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.ConfigurationRules;
@@ -66,6 +67,16 @@ public record SharedDocuments(ConfigStore store, ConfigurationRules rules) {
                             + saved.replication().message() + ")");
         }
         return saved;
+    }
+
+    /** Clears the override of a removed application, and adds to the notes. Returns what that has changed. */
+    Optional<DocumentEdit> clearOverride(String name, Author author, List<String> notes) {
+        Configuration before = store.current();
+        Optional<String> note = cleaner().clearAfterRemoval(name, author.name(), author.comment(), true);
+        note.ifPresent(notes::add);
+        return note.map(any -> new DocumentKey(DocumentSchema.APPLICATIONS, name))
+                .map(key -> DocumentEdit.of(before, key, store.current().content(key), Consent.NONE))
+                .filter(edit -> !edit.textBefore().equals(edit.textAfter()));
     }
 
     OverrideCleaner cleaner() {

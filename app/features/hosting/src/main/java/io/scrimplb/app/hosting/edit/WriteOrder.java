@@ -8,7 +8,6 @@ import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.store.ConfigurationRules;
-import io.scrimplb.app.platform.store.DocumentContent;
 import io.scrimplb.app.platform.store.DocumentEdit;
 import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.platform.store.PlaceEdit;
@@ -103,10 +102,7 @@ final class WriteOrder {
         var document = (DocumentEdit) place;
         return document.isDefinition()
                 ? stepOfDefinition(
-                        document.textAfter().isEmpty(),
-                        Consent.KEYS.stream()
-                                .anyMatch(DocumentContent.read(
-                                        document.textAfter().orElse("{}"))::has))
+                        document.textAfter().isEmpty(), Consent.KEYS.stream().anyMatch(document.keysAfter()::has))
                 : stepOfSettings(document);
     }
 
@@ -147,8 +143,8 @@ final class WriteOrder {
 
     /** A new user is no stranger, and one who is removed should be out at once. */
     private static boolean changesOnlyUsers(DocumentEdit override) {
-        ObjectNode before = DocumentContent.read(override.textBefore().orElse("{}"));
-        ObjectNode after = DocumentContent.read(override.textAfter().orElse("{}"));
+        ObjectNode before = override.keysBefore();
+        ObjectNode after = override.keysAfter();
         return after.has("password")
                 && Stream.of(
                                 "login",
