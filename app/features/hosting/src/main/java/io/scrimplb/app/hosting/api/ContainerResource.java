@@ -4,7 +4,6 @@ import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.edit.FileDrafts;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
@@ -16,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Lists the running containers of this machine, so that the console can offer them for publishing. Thread-safe. */
-final class ContainerResource implements Resource.Handler {
+final class ContainerResource {
     /** @param ports the TCP ports that the container exposes
      * @param applications the applications that already lead to it */
     record Running(String name, List<Integer> ports, List<String> applications, boolean reachable) {}
@@ -36,14 +35,10 @@ final class ContainerResource implements Resource.Handler {
     }
 
     Resource resource() {
-        return new Resource("GET", "/api/v1/containers", Access.OPERATE, this);
+        return EditResources.ofOwner("GET", "/api/v1/containers", this::answer);
     }
 
-    @Override
-    public Reply answer(AdminRequest request) {
-        if (!request.caller().ownsProcess()) {
-            return LocalApplicationResources.FORBIDDEN;
-        }
+    private Reply answer(AdminRequest request) {
         Map<String, List<String>> applications = drafts.defined().values().stream()
                 .flatMap(defined -> defined.endpoints().stream())
                 .filter(Application::hasContainerAddress)

@@ -1,6 +1,5 @@
 package io.scrimplb.app.hosting.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.edit.Author;
 import io.scrimplb.app.hosting.edit.ChangeSet;
@@ -142,13 +141,22 @@ public final class EditResources {
         return "/api/v1/local-changes/" + id + "/undo";
     }
 
-    Resource resource(String method, String path, Action action) {
+    /** A backend has only files, which a token of the cluster must not change. */
+    private Resource resource(String method, String path, Action action) {
+        return resource(method, path, editing.balancer().isEmpty(), action);
+    }
+
+    /** Returns a call that only an administrator of this process may make. */
+    static Resource ofOwner(String method, String path, Action action) {
+        return resource(method, path, true, action);
+    }
+
+    private static Resource resource(String method, String path, boolean needsOwner, Action action) {
         return new Resource(method, path, Access.OPERATE, request -> {
             try {
-                // A backend has only files, which a token of the cluster must not change.
-                return request.caller().ownsProcess() || editing.balancer().isPresent()
-                        ? action.run(request)
-                        : LocalApplicationResources.FORBIDDEN;
+                return needsOwner && !request.caller().ownsProcess()
+                        ? LocalApplicationResources.FORBIDDEN
+                        : action.run(request);
             } catch (IllegalArgumentException e) {
                 return Reply.text(422, String.valueOf(e.getMessage()));
             } catch (RefusedException | NoSuchElementException e) {
@@ -168,14 +176,6 @@ public final class EditResources {
             case CLOSED, UNAVAILABLE -> 503;
             case UNKNOWN -> 504;
         };
-    }
-
-    static <T> T body(AdminRequest request, Class<T> type, String example) throws RequestRefusedException {
-        try {
-            return Json.read(Json.parse(request.text()), type);
-        } catch (JsonProcessingException e) {
-            throw new RequestRefusedException(400, "the body is not JSON; send " + example);
-        }
     }
 
     private Reply show(AdminRequest request) {
@@ -303,7 +303,7 @@ public final class EditResources {
         if (request.isDryRun()) {
             return Reply.text(400, "nothing was changed; a removal does not support dry-run");
         }
-        SavedApplication saved = seen(request, request.variable("name"), Optional.empty());
+        SavedApplication saved = places.find(request.variable("name"), request.caller());
         Optional<ChangeSet> edit = places.planRemoval(saved, request.caller());
         if (edit.isPresent()) {
             return run(

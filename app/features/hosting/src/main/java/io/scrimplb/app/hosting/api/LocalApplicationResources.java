@@ -1,5 +1,7 @@
 package io.scrimplb.app.hosting.api;
 
+import static io.scrimplb.app.hosting.api.EditResources.ofOwner;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.edit.ChangeSet;
@@ -109,11 +111,6 @@ public final class LocalApplicationResources {
                 ofOwner("DELETE", PATH + "/{name}", edits::remove));
     }
 
-    private Resource ofOwner(String method, String path, EditResources.Action action) {
-        return edits.resource(
-                method, path, request -> request.caller().ownsProcess() ? action.run(request) : FORBIDDEN);
-    }
-
     /** Tells whether a target belongs in an application of this machine, instead of a shared document. */
     private Reply scope(AdminRequest request) {
         boolean local = request.query().getOrDefault("address", List.of()).stream()
@@ -184,7 +181,7 @@ public final class LocalApplicationResources {
     }
 
     private Reply add(AdminRequest request) throws RefusedException, StoreException, RequestRefusedException {
-        AddRequest body = EditResources.body(request, AddRequest.class, "{\"application\": \"NAME=PORT,DOMAIN\"}");
+        AddRequest body = request.json(AddRequest.class);
         return save(
                 request,
                 ApplicationFlag.parseChange(body.application()),
@@ -194,7 +191,7 @@ public final class LocalApplicationResources {
     }
 
     private Reply edit(AdminRequest request) throws RefusedException, StoreException, RequestRefusedException {
-        EditRequest body = EditResources.body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
+        EditRequest body = request.json(EditRequest.class);
         SavedApplication saved = definition(request);
         return saved.isEditable()
                 ? save(

@@ -3,7 +3,6 @@ package io.scrimplb.app.hosting.api;
 import io.scrimplb.app.hosting.edit.Inquiries;
 import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
@@ -20,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reopens routes that are closed because their protection is gone, or tells what that would do. Thread-safe. */
-public final class ReopenResource implements Resource.Handler {
+public final class ReopenResource {
 
     public static final String PATH = "/api/v1/reopenings";
 
@@ -42,32 +41,24 @@ public final class ReopenResource implements Resource.Handler {
     }
 
     Resource resource() {
-        return new Resource("POST", PATH, Access.OPERATE, this);
+        return EditResources.ofOwner("POST", PATH, this::answer);
     }
 
-    @Override
-    public Reply answer(AdminRequest request) throws RequestRefusedException {
-        if (!request.caller().ownsProcess()) {
-            return LocalApplicationResources.FORBIDDEN;
-        }
+    private Reply answer(AdminRequest request) throws RefusedException, RequestRefusedException {
         String route = request.exactJson(Request.class).route();
-        try {
-            List<String> effects = route.length() > MAX_CHARS ? List.of() : reopen(route, request.isDryRun());
-            if (effects.isEmpty()) {
-                return Reply.text(
-                        409,
-                        route.equals(DefaultsCheck.SUBJECT)
-                                ? "no filter for all applications is missing; if you have removed one, run 'scrimp reload' first"
-                                : "there is no such closed route; 'scrimp status' on a load balancer lists them");
-            }
-            if (!request.isDryRun()) {
-                log.info("{} has reopened {}", request.caller().name(), QuotedText.line(route));
-            }
-            return Reply.jsonLine(200, new Reopened(effects))
-                    .withChangeIf(!request.isDryRun(), Change.of(Change.Kind.CONFIGURATION, route, "reopened"));
-        } catch (RefusedException e) {
-            return Reply.text(409, String.valueOf(e.getMessage()));
+        List<String> effects = route.length() > MAX_CHARS ? List.of() : reopen(route, request.isDryRun());
+        if (effects.isEmpty()) {
+            return Reply.text(
+                    409,
+                    route.equals(DefaultsCheck.SUBJECT)
+                            ? "no filter for all applications is missing; if you have removed one, run 'scrimp reload' first"
+                            : "there is no such closed route; 'scrimp status' on a load balancer lists them");
         }
+        if (!request.isDryRun()) {
+            log.info("{} has reopened {}", request.caller().name(), QuotedText.line(route));
+        }
+        return Reply.jsonLine(200, new Reopened(effects))
+                .withChangeIf(!request.isDryRun(), Change.of(Change.Kind.CONFIGURATION, route, "reopened"));
     }
 
     /**

@@ -3,14 +3,13 @@ package io.scrimplb.app.hosting.api;
 import io.scrimplb.app.hosting.edit.Author;
 import io.scrimplb.app.hosting.edit.Editing;
 import io.scrimplb.app.hosting.edit.UserRemoval;
-import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.app.platform.admin.Resource;
 
 /** Takes a user out of all applications that this process can edit. Thread-safe. */
-public final class UserResource implements Resource.Handler {
+public final class UserResource {
     public static final String PATH = "/api/v1/users";
 
     private final Editing editing;
@@ -20,14 +19,10 @@ public final class UserResource implements Resource.Handler {
     }
 
     Resource resource() {
-        return new Resource("DELETE", PATH + "/{name}", Access.OPERATE, this);
+        return EditResources.ofOwner("DELETE", PATH + "/{name}", this::answer);
     }
 
-    @Override
-    public Reply answer(AdminRequest request) {
-        if (!request.caller().ownsProcess()) {
-            return LocalApplicationResources.FORBIDDEN;
-        }
+    private Reply answer(AdminRequest request) {
         if (request.isDryRun()) {
             return Reply.text(400, "nothing was changed; a removal does not support dry-run");
         }
