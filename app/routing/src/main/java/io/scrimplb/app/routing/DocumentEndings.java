@@ -67,9 +67,7 @@ public final class DocumentEndings {
 
     /** Without an answer in time, nothing is ended, and the edit closes its routes. */
     private <T> Optional<T> call(Function<Registry, T> question) {
-        var answer = new CompletableFuture<Optional<T>>();
-        control.runAfterAnnouncements(registry -> answer.complete(Optional.of(question.apply(registry))));
-        return TimeLimit.awaitOrElse(answer, LIMIT, Optional.empty());
+        return control.ask(question, LIMIT);
     }
 
     private static void await(CompletableFuture<Replication> stored) {

@@ -13,11 +13,10 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.routing.planner.Definition;
-import io.scrimplb.io.TimeLimit;
+import io.scrimplb.app.routing.registry.Registry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** Offers the API that edits a load balancer's applications and documents, and takes back an interrupted edit. */
@@ -72,10 +71,8 @@ final class BalancerEditing implements Feature {
 
     /** Returns the definitions of all sources, those in force first. Blocks. */
     private List<Definition> definitions() {
-        var all = new CompletableFuture<Optional<List<Definition>>>();
-        balancer.control().runAfterAnnouncements(registry -> all.complete(Optional.of(registry.definitions())));
-        List<Definition> present = TimeLimit.awaitOrElse(
-                        all, Duration.ofSeconds(10), Optional.<List<Definition>>empty())
+        List<Definition> present = balancer.control()
+                .ask(Registry::definitions, Duration.ofSeconds(10))
                 .orElseThrow(() -> new IllegalStateException("the routes are not being updated"));
         return Stream.concat(balancer.control().status().registry().definitions().values().stream(), present.stream())
                 .distinct()

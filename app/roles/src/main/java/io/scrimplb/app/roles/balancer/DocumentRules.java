@@ -47,8 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -61,7 +60,7 @@ public final class DocumentRules implements ConfigurationRules {
     /** Timeout for an answer of the control thread. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    private static final long ASK_AGAIN_MILLIS = 50;
+    private static final Duration ASK_AGAIN = Duration.ofMillis(50);
 
     /** Protocols of applications whose requests the load balancer does not see. */
     private static final List<String> NOT_HTTP =
@@ -109,9 +108,8 @@ public final class DocumentRules implements ConfigurationRules {
     }
 
     private List<String> newAccessConflicts(SharedConfig current, SharedConfig candidate, RegistryStatus known) {
-        ApplicationDefaults fromFile = config.loaded().config().loadBalancer().defaults();
-        ApplicationDefaults before = fromFile.with(current);
-        ApplicationDefaults after = fromFile.with(candidate);
+        ApplicationDefaults before = defaultsWith(current);
+        ApplicationDefaults after = defaultsWith(candidate);
         for (var definition : known.definitions().values()) {
             Application application = definition.application();
             if (after.hasVoidReplacement(application) && !before.hasVoidReplacement(application)) {
@@ -154,13 +152,11 @@ public final class DocumentRules implements ConfigurationRules {
         Map<String, Ending> ended = overrides.stream()
                 .collect(Collectors.toMap(
                         edit -> edit.key().name(), edit -> endingOf(edit.key(), edit.textAfter(), edit.consent())));
-        boolean usesPublic = documents.stream()
-                .flatMap(edit -> edit.textAfter().stream())
-                .anyMatch(text -> DocumentContent.read(text).has(SettingsSchema.PUBLIC.name()));
+        boolean usesPublic =
+                documents.stream().anyMatch(edit -> edit.keysAfter().has(SettingsSchema.PUBLIC.name()));
 
-        ApplicationDefaults fromFile = config.loaded().config().loadBalancer().defaults();
-        ApplicationDefaults before = fromFile.with(config.shared());
-        ApplicationDefaults after = fromFile.with(candidate);
+        ApplicationDefaults before = defaultsWith(config.shared());
+        ApplicationDefaults after = defaultsWith(candidate);
         Verdict verdict = onControlThread(registry -> {
             var trial = new Trial(registry);
             trial.useDocuments(candidate, after);
@@ -197,15 +193,11 @@ public final class DocumentRules implements ConfigurationRules {
     /** @param question returns empty if it has to be asked again, as while the process is starting */
     private Verdict onControlThread(Function<Registry, Optional<Verdict>> question) throws StoreException {
         for (var limit = new TimeLimit(LIMIT); !limit.isOver(); ) {
-            var answer = new CompletableFuture<Optional<Verdict>>();
-            control.runAfterAnnouncements(registry -> question.apply(registry)
-                    .ifPresentOrElse(
-                            verdict -> answer.complete(Optional.of(verdict)),
-                            () -> answer.completeOnTimeout(Optional.empty(), ASK_AGAIN_MILLIS, TimeUnit.MILLISECONDS)));
-            Optional<Verdict> verdict = TimeLimit.awaitOrElse(answer, LIMIT, Optional.empty());
+            Optional<Verdict> verdict = control.ask(question, LIMIT).flatMap(Function.identity());
             if (verdict.isPresent()) {
                 return verdict.get();
             }
+            LockSupport.parkNanos(ASK_AGAIN.toNanos());
         }
         throw new StoreException(
                 StoreException.Kind.UNAVAILABLE,
@@ -280,11 +272,7 @@ public final class DocumentRules implements ConfigurationRules {
     }
 
     private SharedConfig readAlone(DocumentKey key, String content) {
-        var reader = new SharedConfigReader(SharedConfigReader.Result.EMPTY);
-        synchronized (candidateLock) {
-            reader.put(key.kind(), key.name(), Optional.of(content), 0);
-        }
-        return reader.result().config();
+        return with(SharedConfigReader.Result.EMPTY, Map.of(key, Optional.of(content)));
     }
 
     /** Records the {@link CopiedEntries} of an override, and the {@link LocalAddresses} of a static backend. */
@@ -322,9 +310,8 @@ public final class DocumentRules implements ConfigurationRules {
     @Override
     public SaveResult save(ConfigStore store, Edit edit, Consent consent) throws StoreException {
         SharedConfigReader.Result current = config.parsed();
-        Set<DocumentKey> edited = Set.of(edit.key());
-        LossReports.Settings before = settingsWith(current.config(), edited, List.of());
-        LossReports.Settings after = settingsWith(with(current, Map.of(edit.key(), edit.content())), edited, List.of());
+        LossReports.Settings before = settingsAround(edit.key(), current.config());
+        LossReports.Settings after = settingsAround(edit.key(), with(current, Map.of(edit.key(), edit.content())));
         editListener.accept(before, after);
         Ending ending = endingOf(edit.key(), edit.content(), consent);
         Runnable undoEnding = ending.isEmpty() ? () -> {} : endings.apply(edit.key(), ending);
@@ -342,8 +329,8 @@ public final class DocumentRules implements ConfigurationRules {
         SharedConfigReader.Result current = config.parsed();
         return (saysPublic(content) && !saysPublic(other))
                 || !LossPrediction.of(
-                                settingsWith(with(current, Map.of(key, other)), Set.of(), List.of()),
-                                settingsWith(with(current, Map.of(key, content)), Set.of(), List.of()),
+                                new LossReports.Settings(defaultsWith(with(current, Map.of(key, other))), List.of()),
+                                new LossReports.Settings(defaultsWith(with(current, Map.of(key, content))), List.of()),
                                 control.status().registry().definitions(),
                                 List.of(key.name()))
                         .isEmpty();
@@ -363,24 +350,24 @@ public final class DocumentRules implements ConfigurationRules {
         return reader.result().config();
     }
 
-    /** Returns the settings on one side of an edit. A document takes precedence over a file, so it comes last. */
-    private LossReports.Settings settingsWith(SharedConfig shared, Set<DocumentKey> edited, List<Application> inFile) {
-        Set<String> names = edited.stream()
-                .filter(key -> key.kind().equals(DocumentSchema.STATIC_BACKENDS))
-                .map(DocumentKey::name)
-                .filter(shared::hasStaticBackend)
-                .collect(Collectors.toSet());
-        Stream<Application> inDocuments =
-                config.staticBackendConfigs(shared).stream().filter(backend -> names.contains(backend.name()));
-        return new LossReports.Settings(
-                config.loaded().config().loadBalancer().defaults().with(shared),
-                Stream.concat(inFile.stream(), inDocuments).toList());
+    private ApplicationDefaults defaultsWith(SharedConfig shared) {
+        return config.loaded().config().loadBalancer().defaults().with(shared);
+    }
+
+    /** Returns the settings on one side of an edit, with the application that the edited document defines there. */
+    private LossReports.Settings settingsAround(DocumentKey edited, SharedConfig shared) {
+        boolean defines =
+                edited.kind().equals(DocumentSchema.STATIC_BACKENDS) && shared.hasStaticBackend(edited.name());
+        List<Application> endpoints = config.staticBackendConfigs(shared).stream()
+                .filter(backend -> defines && backend.name().equals(edited.name()))
+                .toList();
+        return new LossReports.Settings(defaultsWith(shared), endpoints);
     }
 
     /** Announces that the console or a command is about to replace the definitions in a file. Never blocks. */
     public void announceEdit(List<Application> before, List<Application> after) {
-        SharedConfig shared = config.shared();
-        editListener.accept(settingsWith(shared, Set.of(), before), settingsWith(shared, Set.of(), after));
+        ApplicationDefaults defaults = defaultsWith(config.shared());
+        editListener.accept(new LossReports.Settings(defaults, before), new LossReports.Settings(defaults, after));
     }
 
     /** @param listener receives the settings before and after an edit that is about to be made; must not block */

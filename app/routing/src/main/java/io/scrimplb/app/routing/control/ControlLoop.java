@@ -15,6 +15,7 @@ import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.FailureLog;
+import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -41,6 +42,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -289,6 +291,13 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     /** Runs a short task that reads the registry, once the announcements received so far have been applied. */
     public void runAfterAnnouncements(Consumer<Registry> task) {
         mailbox.post(new Mailbox.OrderedEvent(task));
+    }
+
+    /** Like {@link #runAfterAnnouncements}, but waits for the result. Returns empty if there is none in time. */
+    public <T> Optional<T> ask(Function<Registry, T> question, Duration limit) {
+        var answer = new CompletableFuture<Optional<T>>();
+        runAfterAnnouncements(known -> answer.complete(Optional.of(question.apply(known))));
+        return TimeLimit.awaitOrElse(answer, limit, Optional.empty());
     }
 
     /** Runs a short task on the control thread, after the pending events. */
