@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
@@ -13,6 +14,7 @@ import io.scrimplb.app.platform.config.Overrides;
 import io.scrimplb.app.platform.config.load.CertificateFiles;
 import io.scrimplb.app.platform.config.load.LoadRequest;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.roles.balancer.RedirectWarnings;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.PrintWriter;
@@ -57,15 +59,18 @@ final class ConfigCommands {
             notes.addAll(certificates.warnings());
             notes.addAll(ConfigWarnings.ofLogins(
                     config.config(), config.config().backend().applications()));
+            List<Application> inFiles = new ArrayList<>();
             config.readApplicationFiles(ProcessSearch.stateFiles(config)).forEach(reading -> {
                 reading.problems().forEach(problem -> problems.add(problem.toString()));
                 notes.addAll(reading.warnings());
+                inFiles.addAll(reading.applications());
                 notes.addAll(ConfigWarnings.ofLogins(config.config(), reading.applications()));
             });
             if (!problems.isEmpty()) {
                 problems.forEach(context.err()::println);
                 return ExitCode.CONFIGURATION;
             }
+            notes.addAll(RedirectWarnings.of(config.config(), inFiles));
             context.out().println(found.get() + ": ok");
             notes.forEach(note -> context.out().println("note: " + note));
             return ExitCode.OK;

@@ -322,6 +322,48 @@ class CommandLineTest {
     }
 
     @Test
+    void validationWarnsOfEachRedirectThatLeadsBackToItself() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        write("apps.d/loop.yaml", "{domains: a.org, redirect: 'https://a.org'}");
+        write("apps.d/start.yaml", "{domains: b.org, redirect: 'https://b.org/shop'}");
+        write("apps.d/shop.yaml", "{domains: b.org, paths: /shop, address: 'shop.invalid:3000'}");
+        write("apps.d/help.yaml", "{domains: help.b.org, redirect: 'https://help.b.org/docs'}");
+        write("apps.d/docs.yaml", "{domains: help.b.org, paths: /docs, port: 3001}");
+        write("apps.d/www.yaml", "{domains: www.b.org, redirect: 'https://b.org'}");
+        Path file = write("lb.yaml", """
+                load-balancer-config:
+                  acme: {email: me@example.com, agree-to-terms: true}
+                  static-backends: [{name: static, domains: c.org, redirect: /new}]
+                backend-config:
+                  application-config-dir: %s
+                  applications: [{name: listed, domains: d.org, port: 3000, redirect: 'https://d.org'}]
+                """.formatted(applications));
+
+        assertThat(run("config", "validate", "-c", file.toString()))
+                .as(err.toString())
+                .isZero();
+        assertThat(out.toString().lines().filter(line -> line.contains("leads back to the same application")))
+                .map(line -> line.split(":")[1].strip())
+                .containsExactlyInAnyOrder("application loop", "application static", "application listed");
+    }
+
+    @Test
+    void validationWarnsABackendOfARedirectToItsOwnHttpsAddress() throws Exception {
+        Path file = write("backend.yaml", """
+                lb: false
+                cluster-secret: %s
+                provider: manual
+                provider-config: {addresses: '127.0.0.1:1'}
+                backend-config: {applications: [{name: loop, domains: a.org, redirect: 'https://a.org'}]}
+                """.formatted(ClusterSecret.generate().reveal()));
+
+        assertThat(run("config", "validate", "-c", file.toString()))
+                .as(err.toString())
+                .isZero();
+        assertThat(out.toString()).contains("note: application loop: The redirect of https://a.org");
+    }
+
+    @Test
     void validationAppliesTheRulesOfTheRole() throws Exception {
         Path file = write(
                 "b.json",
