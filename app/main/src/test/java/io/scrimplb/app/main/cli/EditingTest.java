@@ -322,6 +322,21 @@ class EditingTest {
     }
 
     @Test
+    void everyCallAnswersThatADocumentWhichTheStoreRefusesIsInvalid() throws Exception {
+        edit("site", "{'settings': {'domains': 'a.test', 'redirect': 'https://b.test'}}");
+        sites.call("PUT", "config/applications/site", "{'password': '" + ANNA + "'}");
+        String keys = "{'domains': 'a.test', 'redirect': 'https://b.test', 'password': '" + BOB + "'}";
+
+        assertThat(List.of(
+                        send("PUT", "config/static-backends/site", keys),
+                        send("POST", "local-applications", "{'application': 'site', 'settings': " + keys + "}")))
+                .allSatisfy(reply -> {
+                    assertThat(reply.body()).contains("two passwords");
+                    assertThat(reply.status()).isEqualTo(422);
+                });
+    }
+
+    @Test
     void aRedirectInADocumentBecomesASiteOfThisMachineAndKeepsItsPassword() throws Exception {
         edit("site", "{'settings': {'domains': 'a.test', 'redirect': 'https://b.test', 'password': '" + ANNA + "'}}");
 
