@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.planner;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Set;
+import java.util.HashSet;
 import io.scrimplb.app.model.application.Route;
 import java.time.Instant;
 import java.util.Collection;
@@ -28,47 +32,62 @@ public final class GuardTransfer {
 
     private final Plan plan;
     private final Guards guards;
-    private final Map<Route, Guard> stored = new HashMap<>();
+    private final Map<String, List<Candidate>> definitions;
+private final Map<Route, Guard> stored = new HashMap<>();
 
     public GuardTransfer(Plan plan, Collection<Guard> storedGuards) {
         this.plan = plan;
         this.guards = new Guards(
                 storedGuards, plan.settings().policy(), plan.admission().accepted());
-        storedGuards.forEach(guard -> stored.put(guard.route(), guard));
+        this.definitions = plan.admission().accepted().stream().collect(Collectors.groupingBy(Candidate::name));
+storedGuards.forEach(guard -> stored.put(guard.route(), guard));
     }
 
-    /** Returns the guards of the routes that are served with protection, or are closed for the lack of it. */
+    /** Returns the guards in force, and those that keep a definition from a route that it has moved to. */
     public Map<Route, PortableGuard> exported() {
         Map<Route, PortableGuard> exported = new HashMap<>();
-        guards.routes().stream()
-                .filter(plan.routes().served()::containsKey)
-                .forEach(route -> exported.put(guards.storable(route), portable(guards.of(route), false)));
-        for (Route route : plan.closedRoutes().keySet()) {
-            boolean saysPublic = guards.definitionsOf(route).stream()
-                    .anyMatch(candidate -> candidate.offer().publicMillis().isPresent());
-            exported.put(guards.storable(route), portable(guards.withCarried(route), saysPublic));
-        }
-        exported.values().removeIf(guard -> guard.protection().isEmpty());
+        Map<Route, Guards.Requirement> closed = new HashMap<>(plan.routes().lacking());
+        closed.putAll(plan.routes().unserved());
+        guards.routes().forEach(route -> exported.put(guards.storable(route), ofSatisfied(route)));
+        closed.forEach((route, lost) -> exported.put(guards.storable(route), ofClosed(route, lost.application())));
         return exported;
     }
 
-    /** @param ignoresPublic whether the key has failed to open the route. On another machine, it would seem to be new */
-    private PortableGuard portable(Guard guard, boolean ignoresPublic) {
+    /** A key {@code public} that has failed to open the route would seem to be new on another machine. */
+    private PortableGuard ofClosed(Route route, String application) {
+        boolean saysPublic = guards.definitionsOf(route).stream()
+                .anyMatch(candidate -> candidate.offer().publicMillis().isPresent());
+        return portable(guards.withCarried(route), application, saysPublic);
+    }
+
+    /** The site that covers a route needs the very same filters, unless the guard is its own. */
+    private PortableGuard ofSatisfied(Route route) {
+        Guard guard = guards.of(route);
+        String application = plan.routes().served().containsKey(route)
+                ? guard.application()
+                : plan.routes().fallback(route).map(MergedApplication::name).orElse(guard.application());
+        return portable(guard, application, false);
+    }
+
+    private PortableGuard portable(Guard guard, String application, boolean ignoresPublic) {
+Set<String> carried = definitions.getOrDefault(application, List.of()).stream()
+                .flatMap(candidate -> guards.carried(candidate).stream())
+                .map(Protection::key)
+                .collect(Collectors.toSet());
         List<PortableGuard.Demand> demands = guard.inForce().stream()
-                .map(entry -> PortableGuard.Demand.of(ignoresPublic ? entry.withDespitePublic(true) : entry))
+                .map(entry -> ignoresPublic ? entry.withDespitePublic(true) : entry)
+                .map(entry -> PortableGuard.Demand.of(entry, !carried.contains(entry.key())))
                 .distinct()
                 .sorted(Comparator.comparing(PortableGuard.Demand::toString))
                 .toList();
-        boolean left = guards.definitionsOf(guard.route()).stream()
-                .noneMatch(candidate -> candidate.name().equals(guard.application()));
-        return new PortableGuard(guard.application(), left, demands, guard.sharesServer(), guard.heirs());
+        return new PortableGuard(application, demands, guard.sharesServer(), guard.heirs());
     }
 
     /** Returns what an exported guard adds. It ends nothing, and does not bring back what the operator has ended here. */
     public Optional<Restored> restoring(Route route, PortableGuard exported) {
         Guard present = guards.of(guards.resolved(route));
         boolean isReopened = present.reopenedMillis() > 0 && present.removal().isPresent();
-        List<Protection> added = exported.entries().stream()
+        List<Protection> added = exported.protection().stream().map(demand -> demand.toEntry(exported.application()))
                 .filter(entry -> !isReopened && !isKnown(entry, present))
                 .toList();
         boolean addsLinks =

@@ -163,7 +163,8 @@ final class Guards {
         return of(route).with(carried.computeIfAbsent(candidate, this::carried));
     }
 
-    private List<Protection> carried(Candidate candidate) {
+    /** Returns the entries that follow an application from any of its routes to the others. */
+List<Protection> carried(Candidate candidate) {
         Set<Route> routes = byApplication.get(candidate.name());
         if (routes == null) {
             return List.of();

@@ -16,50 +16,45 @@ import java.util.Optional;
  * filters, so any filter of the right kind satisfies it, and changing a password does not change it.
  *
  * @param application the name under which the route was served
- * @param left whether that application no longer asks for the route. It may have given up the protection since
+ 
  */
 public record PortableGuard(
         String application,
-        @JsonInclude(NON_DEFAULT) boolean left,
+        
         @JsonProperty(required = true) List<Demand> protection,
         @JsonInclude(NON_DEFAULT) boolean sharesServer,
         @JsonInclude(NON_EMPTY) List<Guard.Heir> heirs) {
 
-    /**
-     * Returns entries that are older than any definition, so that a filter replaces them. At the time 0, they do not
-     * follow their application to its other routes either.
-     */
-    List<Protection> entries() {
-        return protection.stream()
-                .map(demand -> demand.toEntry(application, left ? 0 : 1))
-                .toList();
-    }
+
 
     /**
      * One kind of filter that the route needs; see {@link Protection}.
      *
      * @param layer empty for the application's definition
      * @param only empty for all requests
+     * @param onlyHere whether the application does not need the filter on its other routes
      */
     public record Demand(
             Restriction.Kind kind,
             String summary,
             Optional<Restriction.Layer> layer,
-            Optional<Coverage> only,
+            Optional<Coverage> only, @JsonInclude(NON_DEFAULT) boolean onlyHere,
             @JsonInclude(NON_DEFAULT) boolean limited,
             @JsonInclude(NON_DEFAULT) boolean despitePublic) {
 
-        static Demand of(Protection entry) {
+        static Demand of(Protection entry, boolean onlyHere) {
             return new Demand(
                     entry.kind(),
                     entry.restriction().summary(),
                     Optional.of(entry.layer()).filter(layer -> layer != Restriction.Layer.DEFINITION),
                     Optional.of(entry.coverage()).filter(coverage -> !coverage.equals(Coverage.ALL)),
-                    entry.limited(),
+                    onlyHere, entry.limited(),
                     entry.despitePublic());
         }
 
-        private Protection toEntry(String application, long millis) {
+        /** The entry is older than any definition, so a filter replaces it. With the time 0, it is never carried. */
+        Protection toEntry(String application) {
+            long millis = onlyHere ? 0 : 1;
             Coverage coverage = only.orElse(Coverage.ALL);
             var restriction = new Restriction(
                     layer.orElse(Restriction.Layer.DEFINITION),

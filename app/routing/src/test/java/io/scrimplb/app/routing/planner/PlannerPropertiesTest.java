@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlannerPropertiesTest {
 
     private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(8, 40));
-    private static final int EVENTS = 60;
+    private static final int EVENTS = 60; 
 
     private static final List<String> NAMES = List.of("blog", "shop", "wiki");
     private static final List<String> URLS = List.of("a.test/", "a.test/admin", "b.test/", "b.test/admin", "*.test/");
@@ -76,7 +76,10 @@ class PlannerPropertiesTest {
         /** Whether the last step has reopened a route. */
         boolean reopened;
 
-        History(long seed) {
+        /** Whether a new definition replaces all others of its name. */
+boolean hasOneDefinitionEach;
+
+History(long seed) {
             random = new Random(seed);
             MACHINES.keySet().forEach(machine -> sources.put(machine, new TreeMap<>()));
         }
@@ -116,7 +119,13 @@ class PlannerPropertiesTest {
                     reopened = random.nextBoolean()
                             && !cluster.reopen("lb", any(URLS)).guards().isEmpty();
                 }
-                default -> own.put(id, definition(id));
+                default -> {
+                    Application next = definition(id);
+                    if (hasOneDefinitionEach) {
+                        sources.values().forEach(others -> others.values().removeIf(other -> other.name().equals(next.name())));
+                    }
+                    own.put(id, next);
+                }
             }
             present.add(machine);
             cluster.limited(machine, MACHINES.get(machine), applications(machine));
@@ -164,6 +173,18 @@ class PlannerPropertiesTest {
             return other;
         }
 
+        /** Starts a load balancer on an empty disk, with the exported guards. */
+        Registry rebuilt() {
+            Registry other = cluster.restarted();
+            other.setPolicy(cluster.policyInForce);
+            GuardTransfer empty = other.guardTransfer();
+            cluster.registry.guardTransfer().exported().forEach((route, guard) -> empty.restoring(route, guard)
+                    .ifPresent(change -> other.mergeGuards(List.of(change.after()))));
+            other.applyView(cluster.currentView());
+            present.forEach(machine -> cluster.announceTo(other, machine, MACHINES.get(machine), applications(machine)));
+            return other;
+        }
+
         void bringAllBack() {
             present.addAll(MACHINES.keySet());
             MACHINES.forEach((machine, claims) -> cluster.limited(machine, claims, applications(machine)));
@@ -200,6 +221,25 @@ class PlannerPropertiesTest {
             assertThat(other.spec().routes()).isEqualTo(plan.spec().routes());
             assertThat(other.spec()).isEqualTo(plan.spec());
             assertThat(other.problems()).isEqualTo(plan.problems());
+        });
+    }
+
+    @Test
+    void noUrlBecomesPublicOnAMachineThatIsRebuiltFromAnExport() {
+        forAllHistories(history -> () -> {
+            history.hasOneDefinitionEach = true;
+            history.bringAllBack();
+            ProxySpec spec = history.cluster.registry.spec();
+
+            ProxySpec rebuilt = history.rebuilt().spec();
+
+
+
+            for (String url : URLS) {
+                if (Definitions.answer(rebuilt, url).endsWith("open")) {
+                    assertThat(Definitions.answer(spec, url)).as(url).endsWith("open");
+                }
+}
         });
     }
 
