@@ -5,11 +5,10 @@ import io.scrimplb.app.platform.store.StoreException;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.GuardTransfer;
-import io.scrimplb.io.TimeLimit;
+import io.scrimplb.app.routing.registry.Registry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Gives {@code scrimp config export} and {@code apply} access to the guards. Thread-safe. */
@@ -29,9 +28,7 @@ public final class ExportedGuards {
 
     /** Returns the guards as they are now. Blocks. */
     public GuardTransfer present() throws StoreException {
-        var answer = new CompletableFuture<Optional<GuardTransfer>>();
-        control.runAfterAnnouncements(registry -> answer.complete(Optional.of(registry.guardTransfer())));
-        return TimeLimit.awaitOrElse(answer, LIMIT, Optional.empty())
+        return control.ask(Registry::guardTransfer, LIMIT)
                 .orElseThrow(() -> new StoreException(
                         StoreException.Kind.UNAVAILABLE,
                         "the routes are not being updated; check 'scrimp status' for the reason"));

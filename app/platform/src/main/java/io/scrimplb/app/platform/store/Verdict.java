@@ -1,7 +1,6 @@
 package io.scrimplb.app.platform.store;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Restriction;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,17 +28,9 @@ public record Verdict(
     /**
      * @param newGuards a token for the routes that the application would be the first to protect
      * @param hasOtherProtection whether the site above it or an override would protect it
-     * @param inherited what it would inherit. A backend does not learn this, nor {@code closes}
      * @param closes the applications that would begin to answer 503 because the protection that they inherit is gone:
-     *     this one, and those that inherit from it now
+     *     this one, and those that inherit from it now. A backend does not learn this
      */
     public record Tried(
-            Application definition,
-            Optional<String> newGuards,
-            boolean hasOtherProtection,
-            List<Inherited> inherited,
-            List<String> closes) {}
-
-    /** @param from the application that has the protection */
-    public record Inherited(Restriction.Kind kind, String from) {}
+            Application definition, Optional<String> newGuards, boolean hasOtherProtection, List<String> closes) {}
 }

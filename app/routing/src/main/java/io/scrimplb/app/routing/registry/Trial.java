@@ -151,21 +151,14 @@ public final class Trial {
         String name = one.definition().name();
         List<String> closes = closed.stream()
                 .filter(heir -> heir.equals(name)
-                        || inheritedIn(registry.plan(), heir).stream()
+                        || registry.plan().inherited().getOrDefault(heir, List.of()).stream()
                                 .anyMatch(inherited -> inherited.from().equals(name)))
                 .toList();
         return new Verdict.Tried(
                 one.definition(),
                 registry.commandOf(one.answer()).newlyGuarded(name, trial),
                 one.answer().hasOtherProtection(name, trial),
-                inheritedIn(trial, name),
                 closes);
-    }
-
-    private static List<Verdict.Inherited> inheritedIn(Plan plan, String name) {
-        return plan.inherited().getOrDefault(name, List.of()).stream()
-                .map(filter -> new Verdict.Inherited(filter.kind(), filter.from()))
-                .toList();
     }
 
     /** Returns what can be told without planning. */

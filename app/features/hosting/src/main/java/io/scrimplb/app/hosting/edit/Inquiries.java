@@ -81,7 +81,7 @@ public final class Inquiries implements MembershipEvents {
             try {
                 Placement answer = ask(Inquiry.Question.ADDING, changed);
                 tried.add(new Verdict.Tried(
-                        changed, answer.newGuards(), !answer.notes().isEmpty(), List.of(), List.of()));
+                        changed, answer.newGuards(), !answer.notes().isEmpty(), List.of()));
             } catch (RefusedException e) {
                 obstacles.add(String.valueOf(e.getMessage()));
             }
