@@ -20,8 +20,9 @@ final class InvitationWarnings {
         config.values().stream()
                 .filter(value ->
                         value.path().equals("acme.dns-hook") && !(value.origin() instanceof ValueOrigin.Default))
-                .forEach(hook -> warnings.add(
-                        "Programs stay on their machine. The new load balancer needs its own " + hook.text()));
+                .forEach(hook ->
+                        warnings.add("The program of acme.dns-hook is not copied. The new load balancer needs its own "
+                                + hook.text()));
         return warnings;
     }
 }

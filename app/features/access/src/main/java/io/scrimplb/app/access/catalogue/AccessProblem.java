@@ -12,16 +12,23 @@ public enum AccessProblem implements ProblemCode {
             "Nobody can log in to the console on {machine}",
             "Logins cannot be verified, because the cluster has no secret.",
             "Set the same cluster-secret on all members. 'scrimp config secret' generates one.")),
-    LIST_UNAVAILABLE(error(
-            "list",
-            "The address list {name} is not available",
-            "{reason}. Clients whose access depends on this list are refused.",
-            "Correct the file or the DNS record, or remove the entry from 'allow' or 'deny'.")),
+    LIST_UNAVAILABLE(
+            error(
+                    "list",
+                    "The address list {name} is not available",
+                    "{reason}. Clients whose access depends on this list are refused.",
+                    "Correct the file or the DNS record, start the load balancer that has the file, or remove the entry from 'allow' or 'deny'.")),
     LIST_OUTDATED(warning(
             "list",
             "The address list {name} cannot be updated",
             "{reason}. In 'allow', it admits only the addresses that can still be read or resolved. In 'deny', the previous addresses stay in use.",
             "Correct the file or the DNS record.")),
+    LIST_DIFFERS(
+            warning(
+                    "list",
+                    "The address list {name} is older here than on {other}",
+                    "Both load balancers have their own file, and each uses its own. This one may still admit clients whom you have removed there.",
+                    "Delete the file here, so that it is copied from {other}. If they are meant to differ, give them different paths.")),
     LIST_LIMIT_REACHED(error(
             "application",
             "{name} has too many address lists",

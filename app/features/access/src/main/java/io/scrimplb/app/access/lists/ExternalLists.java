@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -85,6 +86,9 @@ public final class ExternalLists implements AutoCloseable {
     /** How long a list outlives its last filter, for requests that began under the previous configuration. */
     private static final Duration GRACE = Duration.ofSeconds(10);
 
+    /** How long the list of another load balancer is kept without a filter. It may be the only copy that is left. */
+    private static final Duration UNUSED_COPY_LIFETIME = Duration.ofDays(7);
+
     private static final String SAVED_SUFFIX = ".txt";
     private static final Logger log = LoggerFactory.getLogger(ExternalLists.class);
 
@@ -136,8 +140,8 @@ public final class ExternalLists implements AutoCloseable {
     private final Map<String, Problem> overLimit = new LinkedHashMap<>();
     private boolean closed;
 
-    /** The saved copies that no filter needed at the previous cleanup. Used only by the timer. */
-    private Set<String> previouslyUnused = Set.of();
+    /** When each saved list was first found without a filter. Used only by the timer. */
+    private final Map<String, Long> unusedSinceNanos = new HashMap<>();
 
     /**
      * @param loaders runs each task on a thread of its own
@@ -303,12 +307,15 @@ public final class ExternalLists implements AutoCloseable {
             synchronized (this) {
                 lists.keySet().forEach(name -> unused.remove(name.savedAs()));
             }
+            unusedSinceNanos.keySet().retainAll(unused);
             for (String file : unused) {
-                if (previouslyUnused.contains(file)) {
+                Long since = unusedSinceNanos.putIfAbsent(file, timer.nanoTime());
+                if (since != null
+                        && (timer.nanoTime() - since > UNUSED_COPY_LIFETIME.toNanos()
+                                || !new SavedList(saved, file).isCopy())) {
                     saved.delete(file);
                 }
             }
-            previouslyUnused = unused;
         } catch (IOException e) {
             log.debug("cannot delete unused lists in {}: {}", saved.path(), IoErrorText.text(e));
         }
@@ -421,7 +428,9 @@ public final class ExternalLists implements AutoCloseable {
     public synchronized List<Problem> problems() {
         return Stream.concat(
                         overLimit.values().stream(),
-                        lists.values().stream().map(list -> list.problem).filter(Objects::nonNull))
+                        lists.values().stream()
+                                .map(list -> list.problem == null ? list.olderThanOther : list.problem)
+                                .filter(Objects::nonNull))
                 .toList();
     }
 
@@ -478,6 +487,7 @@ public final class ExternalLists implements AutoCloseable {
         volatile boolean lacksFile;
 
         volatile @Nullable Problem problem;
+        volatile @Nullable Problem olderThanOther;
         volatile boolean attempted;
         volatile boolean awaited;
 
@@ -585,13 +595,24 @@ public final class ExternalLists implements AutoCloseable {
         private void pollFileOrCopy() throws IOException {
             try {
                 pollFile(PathText.parse(name.path()));
+                compareWithOthers();
             } catch (NoSuchFileException missing) {
+                olderThanOther = null;
                 // An editor may be replacing the file, so the first poll that misses it changes nothing.
                 if (!lacksFile && listed != null && problem == null) {
                     throw missing;
                 }
                 lacksFile = true;
                 updateCopy();
+            }
+        }
+
+        /** A silent peer delays this, so it is left out when there are contents to pass on. */
+        private void compareWithOthers() throws IOException {
+            if (!lacksFile && shared.isOffering(networks, listed)) {
+                olderThanOther = shared.findNewerFile()
+                        .map(other -> AccessProblem.LIST_DIFFERS.about(toString(), arg("other", other)))
+                        .orElse(null);
             }
         }
 

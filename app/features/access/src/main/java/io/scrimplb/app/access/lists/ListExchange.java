@@ -66,10 +66,11 @@ public final class ListExchange {
     }
 
     /** A {@link ListVersion} without its networks. */
-    record VersionSummary(long stampMillis, SetSummary good, Optional<SetSummary> listed) {
+    record VersionSummary(long stampMillis, Optional<String> owner, SetSummary good, Optional<SetSummary> listed) {
         static VersionSummary of(ListVersion version) {
             return new VersionSummary(
                     version.stampMillis(),
+                    version.owner(),
                     SetSummary.of(version.good()),
                     version.listed().map(SetSummary::of));
         }
@@ -162,11 +163,11 @@ public final class ListExchange {
             try {
                 lines.forEach(builder::add);
             } catch (IllegalArgumentException quotesTheLine) {
-                throw new IOException("it has sent a line that is not a network");
+                throw new IOException("a line is not a network");
             }
             received += lines.size();
             if (builder.memoryBytes() > wanted.heapBytes()) {
-                throw new IOException("it has sent more than it offered");
+                throw new IOException("the list is larger than announced");
             }
         }
         return new Networks(builder.build(), wanted.digest());

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
  * What a list's file said at one time, on this load balancer or on another. Immutable.
  *
  * @param stampMillis orders the versions. Only a load balancer that has or had the file sets it, and a copy keeps it
- * @param isOwn whether the file is on this machine
+ * @param owner the name of the load balancer that had the file; empty if it is on this machine
  * @param good the last good contents
  * @param listed the networks that the file has now; empty if it is gone or cannot be read
  */
-record ListVersion(long stampMillis, boolean isOwn, Networks good, Optional<Networks> listed) {
+record ListVersion(long stampMillis, Optional<String> owner, Networks good, Optional<Networks> listed) {
 
     /** A set of networks, and the digest by which other load balancers ask for it. */
     record Networks(NetworkSet set, String digest) {
@@ -39,6 +39,10 @@ record ListVersion(long stampMillis, boolean isOwn, Networks good, Optional<Netw
         }
     }
 
+    boolean isOwn() {
+        return owner.isEmpty();
+    }
+
     /** Returns whether the file was read without a fault. */
     boolean isWhole() {
         return listed.filter(good::equals).isPresent();
@@ -54,11 +58,11 @@ record ListVersion(long stampMillis, boolean isOwn, Networks good, Optional<Netw
 
     /** Returns the version that follows the deletion of the own file. It supersedes the copies of that file. */
     ListVersion withoutFile() {
-        return isOwn ? new ListVersion(stampMillis + 1, false, good, Optional.empty()) : this;
+        return isOwn() ? new ListVersion(stampMillis + 1, Optional.of(""), good, Optional.empty()) : this;
     }
 
     /** Returns a version that admits nobody. */
     ListVersion closed() {
-        return new ListVersion(stampMillis, isOwn, good, Optional.empty());
+        return new ListVersion(stampMillis, owner, good, Optional.empty());
     }
 }

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 
 /**
  * Keeps a {@link ListVersion} for the next process, as a list file with its last good contents. The first line is a
- * comment with the stamp and the origin. A file without that comment holds the contents of an own file.
+ * comment with the stamp, the origin and the owner. A file without that comment holds the contents of an own file.
  */
 final class SavedList {
-    private static final Pattern HEADER = Pattern.compile("# version (\\d{1,18}) (OWN|COPY|CLOSED_COPY)");
+    private static final Pattern HEADER = Pattern.compile("# version (\\d{1,18}) (OWN|COPY|CLOSED_COPY) ?(.*)");
 
     private enum Origin {
         OWN,
@@ -27,7 +27,7 @@ final class SavedList {
         CLOSED_COPY
     }
 
-    private record Header(long stampMillis, Origin origin) {}
+    private record Header(long stampMillis, Origin origin, String owner) {}
 
     private final StateDirectory directory;
     private final String name;
@@ -39,7 +39,8 @@ final class SavedList {
 
     void write(ListVersion version) throws IOException {
         Origin ofCopy = version.isWhole() ? Origin.COPY : Origin.CLOSED_COPY;
-        String header = "version " + version.stampMillis() + " " + (version.isOwn() ? Origin.OWN : ofCopy);
+        String header = "version " + version.stampMillis() + " "
+                + version.owner().map(owner -> ofCopy + " " + owner).orElse(Origin.OWN.name());
         directory.write(name, ListFile.contents(header, version.good().set()));
     }
 
@@ -51,9 +52,14 @@ final class SavedList {
         Networks good = Networks.of(file.read(bytes));
         return new ListVersion(
                 header.stampMillis(),
-                header.origin() == Origin.OWN,
+                Optional.of(header.owner()).filter(owner -> header.origin() != Origin.OWN),
                 good,
                 header.origin() == Origin.COPY ? Optional.of(good) : Optional.empty());
+    }
+
+    /** Returns whether this came from another load balancer, which may be gone for good. */
+    boolean isCopy() throws IOException {
+        return header().origin() == Origin.COPY;
     }
 
     /** Returns 0 if nothing can be read. */
@@ -69,8 +75,8 @@ final class SavedList {
         try (BufferedReader lines = Files.newBufferedReader(path(), StandardCharsets.ISO_8859_1)) {
             Matcher header = HEADER.matcher(Objects.requireNonNullElse(lines.readLine(), ""));
             return header.matches()
-                    ? new Header(Long.parseLong(header.group(1)), Origin.valueOf(header.group(2)))
-                    : new Header(0, Origin.OWN);
+                    ? new Header(Long.parseLong(header.group(1)), Origin.valueOf(header.group(2)), header.group(3))
+                    : new Header(0, Origin.OWN, "");
         }
     }
 

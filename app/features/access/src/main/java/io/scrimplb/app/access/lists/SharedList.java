@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The own file wins.
- *   <li>Without one, the file of a present load balancer holds; of several, the one that was changed last.
+ *   <li>Without one, the file of a present load balancer holds; of several, the one that was changed last. A whole
+ *       copy does not go back to an older file merely because its source is away.
  *   <li>If none has a readable file, the version with the latest stamp holds. A file that is deleted or becomes
  *       unreadable gets a new version too, so its copies cannot keep an allow list open.
  * </ol>
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
 final class SharedList implements ListExchange.Offered {
     private static final String MISSING = "It cannot be read: no such file or directory";
     private static final String MISSING_EVERYWHERE = MISSING + ", and no other load balancer has sent a valid list";
+    private static final int MAX_NAME_CHARS = 100;
     private static final Logger log = LoggerFactory.getLogger(SharedList.class);
 
     private static final Comparator<PeerOffer> PREFERENCE =
@@ -102,13 +104,14 @@ final class SharedList implements ListExchange.Offered {
             Optional<Networks> listedNow =
                     Optional.ofNullable(listed).map(set -> set == good ? goodNow : withDigest(set));
             long previous = before == null ? saved.stampMillis() : before.stampMillis();
-            var next = new ListVersion(previous, true, goodNow, listedNow);
+            var next = new ListVersion(previous, Optional.empty(), goodNow, listedNow);
             // A file from the future must not outrank every later change on another machine.
             long changed = Math.min(modified.toEpochMilli(), System.currentTimeMillis());
+            boolean wasSavedAgain = changed > previous && changed == modified.toEpochMilli();
             use(
-                    next.equals(before)
+                    next.equals(before) && !wasSavedAgain
                             ? next
-                            : new ListVersion(Math.max(previous + 1, changed), true, goodNow, listedNow));
+                            : new ListVersion(Math.max(previous + 1, changed), Optional.empty(), goodNow, listedNow));
         }
         isLoading = false;
     }
@@ -130,15 +133,49 @@ final class SharedList implements ListExchange.Offered {
         Optional<ListVersion> held = Optional.ofNullable(version).map(ListVersion::withoutFile);
         long heldStamp = held.map(ListVersion::stampMillis).orElse(-1L);
         List<PeerOffer> offers = exchange.askForOffers(entry);
+        boolean isSuperseded = held.map(copy -> isSuperseded(copy, offers)).orElse(true);
         Optional<PeerOffer> source = offers.stream()
                 .filter(peer -> peer.offer().version().isPresent())
-                .filter(peer -> isReadable(peer) || stampOf(peer) > heldStamp)
+                .filter(peer -> (isReadable(peer) && isSuperseded) || stampOf(peer) > heldStamp)
                 .max(PREFERENCE);
         if (source.isPresent()) {
             return copyFrom(source.get(), held, heap);
         }
         downloadFailedBefore = false;
         return copyOf(held, offers.isEmpty() ? MISSING : MISSING_EVERYWHERE, prospectOf(offers));
+    }
+
+    /** Returns whether the others are already offered what a poll of the own file has left in force. */
+    boolean isOffering(@Nullable NetworkSet good, @Nullable NetworkSet listed) {
+        ListVersion own = version;
+        return own != null && own.isOwn() && own.isWhole() && own.good().set() == good && listed == good;
+    }
+
+    /** Returns a load balancer whose file differs from the own one, and was changed later. Blocks while it asks. */
+    Optional<String> findNewerFile() throws InterruptedIOException {
+        ListVersion own = version;
+        if (own == null) {
+            return Optional.empty();
+        }
+        return exchange.askForOffers(entry).stream()
+                .filter(peer -> isReadable(peer) && stampOf(peer) > own.stampMillis())
+                .filter(peer -> !peer.offer()
+                        .version()
+                        .orElseThrow()
+                        .good()
+                        .digest()
+                        .equals(own.good().digest()))
+                .map(peer -> UntrustedText.printable(peer.name()))
+                .findFirst();
+    }
+
+    /** The absence of its owner says nothing about a copy. An owner that is present offers what holds now. */
+    private static boolean isSuperseded(ListVersion copy, List<PeerOffer> offers) {
+        return !copy.isWhole()
+                || offers.stream()
+                        .filter(peer -> peer.offer().version().isPresent())
+                        .anyMatch(peer -> copy.owner()
+                                .equals(Optional.of(UntrustedText.identifier(peer.name(), MAX_NAME_CHARS))));
     }
 
     private void restore(Heap heap) {
@@ -155,7 +192,9 @@ final class SharedList implements ListExchange.Offered {
         try {
             ListVersion copy = download(source, heap);
             downloadFailedBefore = false;
-            String fault = isReadable(source) ? "The file on " + name + " has a fault" : MISSING_EVERYWHERE;
+            String fault = isReadable(source)
+                    ? "The file on " + name + " has a fault; 'scrimp status' there names the line"
+                    : MISSING_EVERYWHERE;
             return copyOf(Optional.of(copy), fault, Prospect.NONE);
         } catch (InterruptedIOException closing) {
             throw closing;
@@ -185,7 +224,8 @@ final class SharedList implements ListExchange.Offered {
             SetSummary summary = offered.listed().get();
             listed = Optional.of(summary.equals(offered.good()) ? good : fetch(source, summary));
         }
-        return new ListVersion(offered.stampMillis(), false, good, listed);
+        String owner = UntrustedText.identifier(offered.owner().orElse(source.name()), MAX_NAME_CHARS);
+        return new ListVersion(offered.stampMillis(), Optional.of(owner), good, listed);
     }
 
     private Networks fetch(PeerOffer source, SetSummary wanted) throws IOException {

@@ -125,6 +125,64 @@ class SharedListTest {
         assertThat(first.allowed()).containsExactly(ANNA);
     }
 
+    @Test
+    void aCopyDoesNotGoBackToAnOlderFileWhileTheNewerOneIsAway() throws Exception {
+        Machine older = new Machine("older").write(ANNA, BOB).writtenDaysAgo(2).start();
+        Machine newer = new Machine("newer").write(ANNA).writtenDaysAgo(1).start();
+        Machine third = new Machine("third").start();
+
+        newer.stop();
+        third.poll(2);
+        assertThat(third.allowed()).containsExactly(ANNA);
+
+        older.write(ANNA, BOB).poll(2);
+        third.reactsWith(ANNA, BOB);
+    }
+
+    @Test
+    void aCopyGoesBackToAnOlderFileOnceTheNewerOneIsDeleted() throws Exception {
+        new Machine("older").write(BOB).writtenDaysAgo(2).start();
+        Machine newer = new Machine("newer").write(ANNA).writtenDaysAgo(1).start();
+        Machine third = new Machine("third").start();
+
+        Files.delete(newer.file);
+        newer.poll(2);
+
+        assertThat(newer.allowed()).containsExactly(BOB);
+        third.reactsWith(BOB);
+    }
+
+    @Test
+    void anOwnFileThatIsOlderThanAnotherIsReportedUntilItIsDeleted() throws Exception {
+        Machine older = new Machine("older").write(ANNA, BOB).writtenDaysAgo(2).start();
+        Machine newer = new Machine("newer").write(ANNA).writtenDaysAgo(1).start();
+
+        older.poll(1);
+        newer.poll(1);
+        assertThat(older.lists.problems()).singleElement().asString().contains("newer", "Delete");
+        assertThat(newer.lists.problems()).isEmpty();
+
+        Files.delete(older.file);
+        older.poll(2);
+        assertThat(older.allowed()).containsExactly(ANNA);
+        assertThat(older.lists.problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8})
+    void theOnlyCopyOutlastsItsFilterForAWeek(int days) throws Exception {
+        Machine owner = new Machine("owner").write(ANNA).start();
+        Machine other = new Machine("other").start();
+        owner.stop();
+
+        other.lists.bind(ProxySpec.empty());
+        other.timer.advance(Duration.ofDays(days));
+        other.bind();
+        other.runUpdates();
+
+        assertThat(other.allowed()).isEqualTo(days < 7 ? List.of(ANNA) : List.of());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"deleted", "deleted while stopped", "directory", "emptied"})
     void aFileThatBecomesUnusableAdmitsNobodyAnywhereUntilItIsBack(String damage) throws Exception {
@@ -326,7 +384,7 @@ class SharedListTest {
     }
 
     @Test
-    void loadBalancersThatHaveTheFileAskNothing() throws Exception {
+    void loadBalancersWithEqualFilesDownloadAndReportNothing() throws Exception {
         Machine first = new Machine("first").write(ANNA).start();
         Machine second = new Machine("second").write(ANNA).start();
         network.tap(messages::add);
@@ -334,7 +392,9 @@ class SharedListTest {
         first.poll(3);
         second.poll(3);
 
-        assertThat(messages).isEmpty();
+        assertThat(messages).noneMatch(message -> message.topic().equals("list-page"));
+        assertThat(first.lists.problems()).isEmpty();
+        assertThat(second.lists.problems()).isEmpty();
     }
 
     private static String[] largeList(String first) {
