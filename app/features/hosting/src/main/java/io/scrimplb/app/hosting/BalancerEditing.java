@@ -42,9 +42,7 @@ final class BalancerEditing implements Feature {
                 this::definitions,
                 () -> balancer.settings().defaults().with(balancer.config().shared()),
                 () -> balancer.clusterSettings().byMachine(),
-                () -> balancer.roster().present().size()
-                                + balancer.roster().away().size()
-                        < 2);
+                balancer.roster()::isAlone);
         var editing = Editing.of(
                 own.hosted(),
                 Optional.of(balancer.state().path()),

@@ -69,6 +69,11 @@ class SharedListIT {
         });
         assertThat(statuses).containsExactly(200);
 
+        String secondFile = directory.resolve("second/lb.yaml").toString();
+        Scrimp adding = rig.scrimp("add", "more=1,more.test", "--allow", HERE + "allowed", "-c", secondFile)
+                .start();
+        assertThat(adding.awaitExit()).as(adding.report()).isZero();
+
         Site.replace(files.resolve("allowed"), "192.0.2.1\n");
         Waiting.until("the client has lost its access", () -> status("/") == 403);
         Site.replace(files.resolve("allowed"), "127.0.0.1\n192.0.2.1\n");

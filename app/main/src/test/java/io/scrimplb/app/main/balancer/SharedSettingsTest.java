@@ -346,6 +346,22 @@ final class SharedSettingsTest {
 
     @Test
     @Tag(Part.SLOW)
+    void theOnlyLoadBalancerRefusesAReloadThatNamesAMissingListUntilItExists() throws Exception {
+        Path list = directory.resolve("list.txt");
+        first.start(SITE);
+        awaitStatus(first, 200);
+
+        first.write(SITE + ", filters: [{deny: 'file:" + list + "'}]");
+        assertThat(first.admin("POST /api/v1/reload", "").body()).contains(list + " does not exist");
+        assertThat(first.plain(HOST, "GET /").status()).isEqualTo(200);
+
+        Files.writeString(list, "127.0.0.1\n");
+        assertThat(first.admin("POST /api/v1/reload", "").body().strip()).isEqualTo("reloaded");
+        awaitStatus(first, 403);
+    }
+
+    @Test
+    @Tag(Part.SLOW)
     void removingAUserNamesEachLoadBalancerWhoseSettingsAdmitThem() throws Exception {
         startBoth(ANNA + ", " + siteFor("anna"), ANNA_AND_BOB + ", " + siteFor("anna", "carl"));
 

@@ -364,4 +364,9 @@ public final class Roster implements AutoCloseable {
             return CompletableFuture.completedFuture(true);
         }
     }
+
+    /** Returns whether the cluster has no other load balancer, present or away. */
+    public boolean isAlone() {
+        return present().size() + away().size() < 2;
+    }
 }

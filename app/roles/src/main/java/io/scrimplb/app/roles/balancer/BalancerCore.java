@@ -209,7 +209,7 @@ public final class BalancerCore {
                 local,
                 localAddresses,
                 () -> cluster.ownAddresses(admin.address()));
-        this.reloads = new ConfigReloads(watch, config, listen, control);
+        this.reloads = new ConfigReloads(watch, config, listen, control, roster::isAlone);
         this.defaults = new FileDefaultsTable(identity, control, registry, peers, roster, files);
         this.clusterSettings = new SettingsTable(defaults.id(), this, certificateFiles);
         config.rules()

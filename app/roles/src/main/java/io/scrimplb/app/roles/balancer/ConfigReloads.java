@@ -2,8 +2,10 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.load.ConfigurationWatch;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.config.load.Reload;
@@ -13,15 +15,20 @@ import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.io.TimeLimit;
+import io.scrimplb.io.UntrustedText;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Reloads a load balancer's configuration file, and refuses one that would stop it from serving. Thread-safe. */
 final class ConfigReloads implements Feature {
@@ -32,12 +39,20 @@ final class ConfigReloads implements Feature {
     private final ActiveConfig config;
     private final ListenDefaults listen;
     private final ControlLoop control;
+    private final BooleanSupplier isAlone;
 
-    ConfigReloads(ConfigurationWatch watch, ActiveConfig config, ListenDefaults listen, ControlLoop control) {
+    /** @param isAlone tells whether the cluster has no other load balancer */
+    ConfigReloads(
+            ConfigurationWatch watch,
+            ActiveConfig config,
+            ListenDefaults listen,
+            ControlLoop control,
+            BooleanSupplier isAlone) {
         this.watch = watch;
         this.config = config;
         this.listen = listen;
         this.control = control;
+        this.isAlone = isAlone;
     }
 
     @Override
@@ -54,10 +69,14 @@ final class ConfigReloads implements Feature {
      * @param others called with the new configuration if it is valid
      */
     synchronized Reload reload(Set<ListenAddress> open, Consumer<LoadedConfig> others) {
-        Reload result = watch.reload(fresh -> unusableAddress(fresh, open).or(() -> lostDefaults(fresh)), fresh -> {
-            config.use(fresh);
-            others.accept(fresh);
-        });
+        Reload result = watch.reload(
+                fresh -> unusableAddress(fresh, open)
+                        .or(() -> missingList(fresh))
+                        .or(() -> lostDefaults(fresh)),
+                fresh -> {
+                    config.use(fresh);
+                    others.accept(fresh);
+                });
         List<String> errors = new ArrayList<>(result.errors());
         if (result.applied()) {
             whyNotApplied().ifPresent(errors::add);
@@ -73,6 +92,24 @@ final class ConfigReloads implements Feature {
         return forClients.or(
                 () -> ClusterAddress.obstacleToChange(watch.started().config(), fresh.config())
                         .map(error -> RoutingProblem.CLUSTER_ADDRESS_UNUSABLE.of(arg("error", error))));
+    }
+
+    /** A list that was already missing is no reason to refuse another change. */
+    private Optional<Problem> missingList(LoadedConfig fresh) {
+        List<String> known = listFiles(config.loaded()).toList();
+        return listFiles(fresh)
+                .filter(path ->
+                        isAlone.getAsBoolean() && !known.contains(path) && Files.notExists(PathText.parse(path)))
+                .findFirst()
+                .map(path -> RoutingProblem.LIST_FILE_MISSING.of(arg("path", UntrustedText.printable(path))));
+    }
+
+    private static Stream<String> listFiles(LoadedConfig loaded) {
+        LoadBalancerConfig settings = loaded.config().loadBalancer();
+        return Stream.concat(
+                ClientListSpec.files(settings.defaults().withoutOverrides().filters()).stream(),
+                Stream.concat(settings.staticBackends().stream(), loaded.config().backend().applications().stream())
+                        .flatMap(application -> application.listFiles().stream()));
     }
 
     /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */

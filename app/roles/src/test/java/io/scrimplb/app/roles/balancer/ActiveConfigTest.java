@@ -99,7 +99,7 @@ final class ActiveConfigTest {
                 }),
                 new LocalAddresses(new SavedStates(new StateDirectory(file.resolveSibling("state")), Worker::named)),
                 () -> Set.of());
-        reloads = new ConfigReloads(watch, config, listen, control);
+        reloads = new ConfigReloads(watch, config, listen, control, () -> true);
         control.start(config.policy(), config.staticApplications(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
     }
 

@@ -455,6 +455,11 @@ public enum RoutingProblem implements ProblemCode {
             "The new cluster address cannot be used",
             "{error}.",
             "Correct the setting, or try again when the address is available.")),
+    LIST_FILE_MISSING(error(
+            "list",
+            "The address list {path} does not exist",
+            "No other load balancer could send it, so clients would get 503.",
+            "Create the file, or correct its path.")),
     LISTEN_ADDRESS_UNUSABLE(error(
             "listen address",
             "The new listen-address cannot be used",

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /** The parts that edit the applications of one process. */
 public record Editing(
@@ -30,7 +31,9 @@ public record Editing(
             Optional<UndoRecords> records) {
         var drafts =
                 new FileDrafts(hosted.applicationFiles(), hosted.announcer(), new TargetHosts(hosted.containers()));
-        var files = new FileWrites(drafts, hosted, state, listener);
+        BooleanSupplier hasPeers =
+                () -> balancer.filter(view -> !view.isAlone().getAsBoolean()).isPresent();
+        var files = new FileWrites(drafts, hosted, state, hasPeers, listener);
         var inquiries = new Inquiries(hosted.announcer(), hosted.containers(), hosted::membership);
         var editor = new Editor(drafts, files, inquiries, balancer.map(BalancerView::documents), records);
         return new Editing(drafts, files, inquiries, editor, new Places(drafts, editor, balancer), balancer);

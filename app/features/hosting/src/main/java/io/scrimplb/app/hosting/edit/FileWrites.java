@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /** Checks what only this machine can know about an edit of an application file, and writes it. Thread-safe; methods block. */
 public final class FileWrites {
@@ -27,22 +28,26 @@ public final class FileWrites {
     private final FileDrafts drafts;
     private final ApplicationFiles files;
     private final Optional<Path> state;
+    private final BooleanSupplier mayCopyLists;
     private final Announcer announcer;
     private final Deploys deploys;
     private final BiConsumer<List<Application>, List<Application>> listener;
 
     /**
      * @param state the state directory
+     * @param mayCopyLists tells whether another load balancer could supply an address list
      * @param listener receives the definitions of a file and those that are about to replace them; must not block
      */
     public FileWrites(
             FileDrafts drafts,
             HostedApplications hosted,
             Optional<Path> state,
+            BooleanSupplier mayCopyLists,
             BiConsumer<List<Application>, List<Application>> listener) {
         this.drafts = drafts;
         this.files = hosted.applicationFiles();
         this.state = state;
+        this.mayCopyLists = mayCopyLists;
         this.announcer = hosted.announcer();
         this.deploys = hosted.deploys();
         this.listener = listener;
@@ -67,13 +72,14 @@ public final class FileWrites {
     }
 
     /** Refuses the new targets and list files that cannot work on this machine. */
-    private static void checkTargets(FileEdit change) throws RefusedException {
+    private void checkTargets(FileEdit change) throws RefusedException {
         RefusedException.throwIf(change.newTargets()
                 .flatMap(target -> EndpointProblems.refusalInContainer(target).stream())
                 .findFirst());
         for (String named : change.newListFiles()) {
             Path file = PathText.parse(named);
-            if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+            boolean isCopied = Files.notExists(file) && mayCopyLists.getAsBoolean();
+            if (!isCopied && !(Files.isRegularFile(file) && Files.isReadable(file))) {
                 throw new RefusedException(UntrustedText.printable(named)
                         + " is not a file that the running process can read; create the list, or correct its path");
             }
