@@ -324,7 +324,8 @@ class ConfigExportTest {
         assertInvalid(file("application-files:\n  ../x.yaml: {port: 1}"), "sites.yaml:3:3 ", "must be a file name");
         assertInvalid(file("applications:\n  wiki: {allow: 10.0.0.300/8}"), "sites.yaml:3:17 ");
         assertInvalid(file("bans:\n  - 203.0.113"), "sites.yaml:3:5 ");
-        String guard = "protected-routes:\n  %s: {application: a, protection: [{kind: %s, summary: a password}]}";
+        String guard =
+                "protected-routes:\n  %s: {application: a, protection: [{kind: %s, summary: a password, hash: a}]}";
         assertInvalid(file(guard.formatted("a.test", "identity")), "sites.yaml:3:3 ", "is not a route");
         assertInvalid(file(guard.formatted("A_/x", "identity")), "sites.yaml:3:3 ", "is not a route");
         assertInvalid(file(guard.formatted("a.test/", "pasword")), "sites.yaml:3:3 ", "kind");
@@ -377,12 +378,20 @@ class ConfigExportTest {
         sites.save("shop", "port: ORIGIN", "domains: shop.test", PASSWORD, "protected-paths: /admin");
         sites.save("moved", "port: ORIGIN", "domains: old.test", PASSWORD);
         sites.save("stood", "port: ORIGIN", "domains: stood.test", PASSWORD, "public: true");
+        String wide = "allow: 127.0.0.0/8";
+        sites.save(
+                "lan",
+                "port: ORIGIN",
+                "domains: lan.test",
+                wide,
+                "filters: [{when: {paths: /admin}, allow: 192.0.2.0/24}]");
         sites.awaitRefusal("stood.test/", 401);
+        sites.save("lan", "port: ORIGIN", "domains: lan.test", wide);
         sites.save("blog", "port: ORIGIN", "domains: blog.test");
         sites.save("shop", "port: ORIGIN", "domains: shop.test");
         sites.save("moved", "port: ORIGIN", "domains: new.test");
         sites.save("stood", "port: ORIGIN", "domains: stood.test", "public: true");
-        List<String> closed = List.of("blog.test/", "shop.test/admin", "new.test/", "stood.test/");
+        List<String> closed = List.of("blog.test/", "shop.test/admin", "new.test/", "stood.test/", "lan.test/admin");
         for (String address : closed) {
             sites.awaitRefusal(address, 503);
         }
@@ -395,6 +404,7 @@ class ConfigExportTest {
                 assertThat(rebuilt.stranger(address)).as(address).isEqualTo(503);
             }
             assertThat(rebuilt.stranger("shop.test/")).isEqualTo(200);
+            assertThat(rebuilt.stranger("lan.test/")).isEqualTo(200);
             assertThat(exportOf(rebuilt)).isEqualTo(exported);
 
             rebuilt.save("moved", "port: ORIGIN", "domains: newer.test");
@@ -458,8 +468,8 @@ class ConfigExportTest {
         sites.awaitAnswer("blog.test/", 200);
         String routes = """
                 protected-routes:
-                  blog.test/admin: {application: admin, protection: [{kind: identity, summary: a password}]}
-                  ":5432 tcp": {application: db, protection: [{kind: network, summary: an allow list}]}
+                  blog.test/admin: {application: admin, protection: [{kind: identity, summary: a password, hash: a}]}
+                  ":5432 tcp": {application: db, protection: [{kind: network, summary: an allow list, hash: b}]}
                 """;
         String files =
                 "application-files: {blog.yaml: {port: %d, domains: blog.test}, zoo.yaml: {port: 4, domains: z.test}}"
@@ -590,6 +600,15 @@ class ConfigExportTest {
                 "open says 'public: true'");
         assertAsks(exported.replace("allow: 192.0.2.0/24", "allow: 127.0.0.0/8\n    name: journal"), "blog is removed");
         succeeded(apply(exported.replace(" port: 1\n", " port: 2\n")));
+    }
+
+    @Test
+    @Tag(Part.SLOW)
+    void aListFileThatIsMissingNeedsConsent() throws Exception {
+        String site = "application-files: {a.yaml: {port: 1, allow: 'file:%s'}}";
+
+        assertAsks(file(site.formatted(directory.resolve("list"))), "a answers 503 until the address list");
+        succeeded(apply(file(site.formatted(Files.writeString(directory.resolve("list"), "192.0.2.1\n")))));
     }
 
     private void assertAsks(String text, String warning) throws IOException {

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Describes the routes that {@code scrimp reopen} could open, and what would then be served there. */
 final class ClosedRoutes {
@@ -94,7 +96,7 @@ final class ClosedRoutes {
                         .sorted()
                         .toList()
                 : List.of();
-        List<String> heirs = List.copyOf(inheritance.closedBy(route));
+        List<String> heirs = heirsOf(route);
         String effect = "Once reopened, "
                 + next.map(ClosedRoutes::outcome).orElse("any application may take it, even without protection") + "."
                 + next.map(candidate ->
@@ -107,6 +109,15 @@ final class ClosedRoutes {
         boolean holdsBack = next.isPresent() || routes.isInvalid(route) || !rewriters.isEmpty() || !heirs.isEmpty();
         return new ClosedRoute(
                 tls.url(route), route.host(), required.application(), required.protection(), effect, holdsBack);
+    }
+
+    /** On a rebuilt machine, the heirs may be on a backend that has yet to join. */
+    private List<String> heirsOf(Route route) {
+        SortedSet<String> names = new TreeSet<>(inheritance.closedBy(route));
+        if (guards.of(route).isOnlyRestored()) {
+            guards.of(route).heirs().forEach(heir -> names.add(heir.application()));
+        }
+        return List.copyOf(names);
     }
 
     private static String outcome(Candidate next) {

@@ -120,6 +120,11 @@ public record Guard(
         return protections.stream().allMatch(Protection::ended);
     }
 
+    /** Returns whether it comes from an export, and no definition has been served with it since. */
+    boolean isOnlyRestored() {
+        return !hasEnded() && inForce().stream().allMatch(entry -> entry.timeMillis() <= PortableGuard.RESTORED_MILLIS);
+    }
+
     /** Returns the name under which the route was last served with protection, or an empty string. */
     public String application() {
         return protections.isEmpty() ? "" : protections.get(0).application();

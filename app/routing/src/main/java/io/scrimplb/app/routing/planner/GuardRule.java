@@ -52,6 +52,10 @@ final class GuardRule {
                 .anyMatch(offered -> covers(offered, entry, part) && isNew(offered, entry, part));
     }
 
+    private boolean isWhollyReplaced(Protection entry) {
+        return entry.coverage().parts().stream().allMatch(part -> isReplaced(entry, part));
+    }
+
     private boolean covers(Protection offered, Protection entry, Coverage part) {
         return offered.restriction().covers(entry.restriction().withCoverage(part), guard.route());
     }
@@ -115,6 +119,25 @@ final class GuardRule {
         return entry.layer() != Layer.OVERRIDE && offer.turnedOff().contains(entry.kind());
     }
 
+    // ---- Exporting
+
+    /** Returns the entries that the offer has not replaced. */
+    List<Protection> unreplaced() {
+        return recorded.stream()
+                .filter(entry -> isKept(entry) || !isWhollyReplaced(entry))
+                .toList();
+    }
+
+    /** Returns the offered filters that replace an entry, or would if they were new. */
+    List<Protection> successors() {
+        return offer.protections().stream()
+                .filter(offered -> recorded.stream()
+                        .filter(entry -> !isKept(entry))
+                        .anyMatch(entry ->
+                                entry.coverage().parts().stream().anyMatch(part -> covers(offered, entry, part))))
+                .toList();
+    }
+
     // ---- Recording
 
     /** A filter that is too old to replace a lost one stays unrecorded, so that it is new once its file is saved again. */
@@ -146,8 +169,7 @@ final class GuardRule {
         for (Protection entry : recorded) {
             // What a limited machine says holds only for its own endpoints.
             if (!offered.contains(entry.key()) && (entry.limited() || !offer.limited())) {
-                boolean isSucceeded =
-                        isKept(entry) || entry.coverage().parts().stream().allMatch(part -> isReplaced(entry, part));
+                boolean isSucceeded = isKept(entry) || isWhollyReplaced(entry);
                 if (isSucceeded && areRecorded) {
                     endings.add(entry.endedAt(entry.timeMillis()));
                 } else if (!isKept(entry)) {

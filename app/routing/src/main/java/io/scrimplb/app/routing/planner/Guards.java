@@ -159,12 +159,12 @@ final class Guards {
     }
 
     /** The domains and ports of one application are one site, so its protection follows it to any other route. */
-    private Guard guardFor(Candidate candidate, Route route) {
+    Guard guardFor(Candidate candidate, Route route) {
         return of(route).with(carried.computeIfAbsent(candidate, this::carried));
     }
 
     /** Returns the entries that follow an application from any of its routes to the others. */
-List<Protection> carried(Candidate candidate) {
+    List<Protection> carried(Candidate candidate) {
         Set<Route> routes = byApplication.get(candidate.name());
         if (routes == null) {
             return List.of();
@@ -230,13 +230,7 @@ List<Protection> carried(Candidate candidate) {
         Candidate covering = application.first();
         Guard guard = of(route);
         boolean isOwn = guard.application().equals(covering.name());
-        Offer offer = isOwn
-                ? covering.offer()
-                : covering.offer()
-                        .withoutPublic()
-                        .withOnly(offered -> offered.coverage().paths().stream()
-                                .anyMatch(path ->
-                                        Admission.withoutTrailingSlash(path).equals(route.path())));
+        Offer offer = coveringOffer(route, covering);
         var rule = new GuardRule(guard, offer);
         if (!rule.lost().isEmpty()) {
             return false;
@@ -245,6 +239,17 @@ List<Protection> carried(Candidate candidate) {
             store.put(rule.afterServing(false));
         }
         return true;
+    }
+
+    /** Returns what counts for a route that a definition only covers. */
+    Offer coveringOffer(Route route, Candidate covering) {
+        return of(route).application().equals(covering.name())
+                ? covering.offer()
+                : covering.offer()
+                        .withoutPublic()
+                        .withOnly(offered -> offered.coverage().paths().stream()
+                                .anyMatch(path ->
+                                        Admission.withoutTrailingSlash(path).equals(route.path())));
     }
 
     // ---- Recording: only the served definition changes a guard.
@@ -384,8 +389,7 @@ List<Protection> carried(Candidate candidate) {
         return definitions.getOrDefault(route, List.of());
     }
 
-    /** Returns a route's guard with the entries that its definitions bring from their other routes. */
-    Guard withCarried(Route route) {
+    private Guard withCarried(Route route) {
         return definitionsOf(route).stream()
                 .map(candidate -> guardFor(candidate, route))
                 .reduce(of(route), Guard::merge);

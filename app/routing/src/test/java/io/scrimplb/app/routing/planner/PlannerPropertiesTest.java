@@ -45,7 +45,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlannerPropertiesTest {
 
     private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(8, 40));
-    private static final int EVENTS = 60; 
+    private static final int EVENTS = 60;
+
+    private static final String TWO_LISTS = """
+            {"filters": [{"allow": "192.0.2.0/24"}, {"when": {"paths": "/admin"}, "allow": "192.0.2.0/28"}]}""";
 
     private static final List<String> NAMES = List.of("blog", "shop", "wiki");
     private static final List<String> URLS = List.of("a.test/", "a.test/admin", "b.test/", "b.test/admin", "*.test/");
@@ -77,9 +80,11 @@ class PlannerPropertiesTest {
         boolean reopened;
 
         /** Whether a new definition replaces all others of its name. */
-boolean hasOneDefinitionEach;
+        boolean hasOneDefinitionEach;
 
-History(long seed) {
+        List<String> choices = List.of(OPEN, OPEN, ALLOW, OTHER_ALLOW);
+
+        History(long seed) {
             random = new Random(seed);
             MACHINES.keySet().forEach(machine -> sources.put(machine, new TreeMap<>()));
         }
@@ -122,7 +127,9 @@ History(long seed) {
                 default -> {
                     Application next = definition(id);
                     if (hasOneDefinitionEach) {
-                        sources.values().forEach(others -> others.values().removeIf(other -> other.name().equals(next.name())));
+                        sources.values()
+                                .forEach(others -> others.values()
+                                        .removeIf(other -> other.name().equals(next.name())));
                     }
                     own.put(id, next);
                 }
@@ -133,7 +140,7 @@ History(long seed) {
 
         private Application definition(String id) {
             long time = cluster.clock.millis();
-            String settings = any(List.of(OPEN, OPEN, ALLOW, OTHER_ALLOW));
+            String settings = any(choices);
             if (settings.equals(OPEN)) {
                 open.add(time);
             }
@@ -175,13 +182,10 @@ History(long seed) {
 
         /** Starts a load balancer on an empty disk, with the exported guards. */
         Registry rebuilt() {
-            Registry other = cluster.restarted();
-            other.setPolicy(cluster.policyInForce);
-            GuardTransfer empty = other.guardTransfer();
-            cluster.registry.guardTransfer().exported().forEach((route, guard) -> empty.restoring(route, guard)
-                    .ifPresent(change -> other.mergeGuards(List.of(change.after()))));
+            Registry other = GuardTransferTest.withExportedGuards(cluster);
             other.applyView(cluster.currentView());
-            present.forEach(machine -> cluster.announceTo(other, machine, MACHINES.get(machine), applications(machine)));
+            present.forEach(
+                    machine -> cluster.announceTo(other, machine, MACHINES.get(machine), applications(machine)));
             return other;
         }
 
@@ -228,18 +232,17 @@ History(long seed) {
     void noUrlBecomesPublicOnAMachineThatIsRebuiltFromAnExport() {
         forAllHistories(history -> () -> {
             history.hasOneDefinitionEach = true;
+            history.choices = List.of(OPEN, ALLOW, OTHER_ALLOW, TWO_LISTS);
             history.bringAllBack();
             ProxySpec spec = history.cluster.registry.spec();
 
             ProxySpec rebuilt = history.rebuilt().spec();
 
-
-
             for (String url : URLS) {
                 if (Definitions.answer(rebuilt, url).endsWith("open")) {
                     assertThat(Definitions.answer(spec, url)).as(url).endsWith("open");
                 }
-}
+            }
         });
     }
 

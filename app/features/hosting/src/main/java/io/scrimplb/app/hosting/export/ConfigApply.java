@@ -97,7 +97,8 @@ public final class ConfigApply {
                 if (awaited(edit.save().apply(author.name()))
                         .filter(saved -> !saved.isUnsaved())
                         .isEmpty()) {
-                    throw new RefusedException("the " + edit.name() + " could not be saved; see 'scrimp status'");
+                    throw new RefusedException(
+                            "the section " + edit.name() + " could not be saved; see 'scrimp status'");
                 }
                 events.add(Change.of(Change.Kind.CONFIGURATION, "The " + edit.name(), "changed")
                         .withDetail(Problem.listed(edit.entries(), 3)));
@@ -126,6 +127,9 @@ public final class ConfigApply {
         }
         Verdict verdict = hasEdits(proposal) ? editor.check(changeSet(proposal)) : Verdict.HARMLESS;
         Risks.of(proposal, verdict, state.isBackend()).forEach(proposal::addRisk);
+        if (state.needsListFiles()) {
+            Risks.ofMissingLists(proposal).forEach(proposal::addRisk);
+        }
         return proposal;
     }
 

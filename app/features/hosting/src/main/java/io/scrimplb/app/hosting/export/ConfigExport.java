@@ -69,6 +69,11 @@ public final class ConfigExport {
         return balancer.isEmpty();
     }
 
+    /** Returns whether this is the only load balancer, so that no other could send it an address list. */
+    boolean needsListFiles() {
+        return balancer.filter(core -> core.roster().isAlone()).isPresent();
+    }
+
     /** Names the routes that a guard keeps from an application, if there are any. */
     Optional<String> closedRoutesNote() {
         List<String> urls = balancer.stream()
@@ -78,7 +83,7 @@ public final class ConfigExport {
                 .toList();
         return urls.isEmpty()
                 ? Optional.empty()
-                : Optional.of("these answer 503 until their protection is back: " + Problem.listed(urls, 5)
+                : Optional.of("these routes answer 503 until their protection is back: " + Problem.listed(urls, 5)
                         + "; see 'scrimp status'");
     }
 
@@ -114,8 +119,8 @@ public final class ConfigExport {
         ExportFile.read(file.source(), file.text()).forEach((name, entry) -> {
             Section section = known.get(name);
             if (GuardSection.PREDECESSORS.contains(name)) {
-                proposal.addRisk(name + " cannot be restored, so what it names may be public. Export again, or check"
-                        + " those sites and delete that section");
+                proposal.addRisk(name + " cannot be restored, so the sites in that section may be public. Export again,"
+                        + " or check those sites and delete the section");
             } else if (section == null) {
                 reportUnknown(name, entry, known, problems);
             } else if (entry.value() instanceof ConfigNode.Scalar) {

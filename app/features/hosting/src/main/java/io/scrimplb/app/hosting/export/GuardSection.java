@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.export;
 
 import io.scrimplb.app.model.application.Coverage;
+import io.scrimplb.app.model.application.Restriction;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -41,6 +42,8 @@ final class GuardSection implements Section {
     private static final Pattern ROUTE =
             Pattern.compile("(?::(?<port>\\d{1,5}) )?(?:(?<whole>tcp|udp)|(?<host>[^/ ]+)(?:(?<path>/.*)| tls))");
 
+    private static final Pattern HASH = Pattern.compile("\\p{XDigit}{1,128}");
+
     private final ExportedGuards guards;
     private final GuardTransfer present;
     private final Clock clock;
@@ -61,7 +64,10 @@ final class GuardSection implements Section {
         Map<String, PortableGuard> byRoute = new TreeMap<>();
         present.exported().forEach((route, guard) -> byRoute.put(route.toString(), guard));
         if (!byRoute.isEmpty()) {
-            file.add(NAME, "These answer 503 without their protection. 'apply' only adds to them.", Json.tree(byRoute));
+            file.add(
+                    NAME,
+                    "Routes that answer 503 if they lack this protection. 'apply' removes none.",
+                    Json.tree(byRoute));
         }
     }
 
@@ -81,7 +87,13 @@ final class GuardSection implements Section {
                     changes.add(change);
                     Optional<String> before =
                             Optional.of(name).filter(known -> !change.before().hasEnded());
-                    proposal.addChange(NAME + "/" + name, before, Optional.of(guard), List.of());
+                    proposal.addChange(
+                            NAME + "/" + name,
+                            before,
+                            Optional.of(guard),
+                            guard.protection().stream()
+                                    .map(demand -> "needs " + Restriction.asSummary(demand.summary()))
+                                    .toList());
                 });
             } catch (BadValueException | IllegalArgumentException e) {
                 problems.add(
@@ -129,7 +141,12 @@ final class GuardSection implements Section {
             unused = ScalarTypes.NAME.parse(heir.application());
             paths.add(heir.path());
         }
-        guard.protection().forEach(demand -> demand.only().map(Coverage::paths).ifPresent(paths::addAll));
+        for (PortableGuard.Demand demand : guard.protection()) {
+            if (!HASH.matcher(demand.hash()).matches()) {
+                throw new BadValueException("hash: must be hexadecimal");
+            }
+            demand.only().map(Coverage::paths).ifPresent(paths::addAll);
+        }
         for (String path : paths) {
             unused = ScalarTypes.PATH_PREFIX.parse(path);
         }

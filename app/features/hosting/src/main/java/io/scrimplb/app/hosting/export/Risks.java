@@ -1,12 +1,15 @@
 package io.scrimplb.app.hosting.export;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.app.platform.store.LostProtection;
 import io.scrimplb.app.platform.store.Verdict;
 import io.scrimplb.app.routing.loss.LossPrediction;
 import io.scrimplb.app.routing.loss.LossReports;
+import io.scrimplb.io.UntrustedText;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,18 @@ final class Risks {
         risks.addAll(verdict.takeovers());
         risks.addAll(verdict.obstacles());
         return risks.stream().distinct().toList();
+    }
+
+    static List<String> ofMissingLists(Proposal proposal) {
+        return proposal.newDefinitions.stream()
+                .flatMap(next -> next.listFiles().stream()
+                        .filter(path -> Files.notExists(PathText.parse(path)))
+                        .filter(path -> !had(
+                                proposal, next, former -> former.listFiles().contains(path)))
+                        .map(path -> next.name() + " answers 503 until the address list "
+                                + UntrustedText.printable(path) + " exists"))
+                .distinct()
+                .toList();
     }
 
     /** Returns whether an application had a definition that passes a test. */
