@@ -69,8 +69,15 @@ class SharedListIT {
         });
         assertThat(statuses).containsExactly(200);
 
+        // A command may name a list that is not on its machine.
         String secondFile = directory.resolve("second/lb.yaml").toString();
-        Scrimp adding = rig.scrimp("add", "more=1,more.test", "--allow", HERE + "allowed", "-c", secondFile)
+        Scrimp adding = rig.scrimp(
+                        "add",
+                        "more=1,more.test",
+                        "--allow",
+                        "file:" + directory.resolve("elsewhere"),
+                        "-c",
+                        secondFile)
                 .start();
         assertThat(adding.awaitExit()).as(adding.report()).isZero();
 
