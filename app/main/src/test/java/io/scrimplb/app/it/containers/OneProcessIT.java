@@ -8,13 +8,16 @@ import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,6 +66,53 @@ class OneProcessIT {
         assertThat(get("web.test")).isEqualTo("127.0.0.2");
         assertThat(balancer.admin().endpoints("web")).containsExactly("127.0.0.2:" + port);
         assertThat(engine.requests()).allMatch(request -> request.startsWith("GET "));
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aContainerWhoseImageWasDroppedIsServedAfterAFailedAndASuccessfulReplacement() throws Exception {
+        engine.runFromImage(labelled("web", "web.test"), "scrimp.paths=/of-the-image");
+        Site.Balancer balancer = balancer("load-balancer-config");
+        Scrimp running = balancer.process();
+        running.awaitLog("load balancer ready");
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+
+        engine.rebuild("web");
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            ObjectNode wrong = (ObjectNode) Site.read(balancer.file());
+            wrong.put("admin-address", "127.0.0.1:" + taken.getLocalPort());
+            String file = site.write("wrong.json", wrong).toString();
+            assertThat(rig.scrimp("lb", "--replace", "-c", file).start().awaitExit())
+                    .isNotZero();
+        }
+        running.awaitLog("can be replaced again");
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+
+        rig.scrimp("lb", "--replace", "-c", balancer.file().toString()).start();
+        assertThat(running.awaitExit()).isZero();
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aRemovedContainerIsNoProblemButAStoppedOneIs() throws Exception {
+        engine.run(labelled("preview", "preview.test"));
+        engine.run(
+                container("shop", "127.0.0.1", port, "scrimp.domains=shop.test", "scrimp.listen-port=" + listenPort));
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+
+        engine.kill("preview", 15);
+        engine.state("preview", "exited", "die");
+        engine.destroy("preview");
+        engine.state("shop", "exited", "die");
+
+        Waiting.until(
+                "shop is down",
+                () -> balancer.admin().status().path("problems").toString().contains("container shop"));
+        assertThat(balancer.admin().status().path("problems").toString())
+                .contains("is down")
+                .doesNotContain("preview");
     }
 
     @Test

@@ -40,6 +40,9 @@ public record Problem(
     /** The condition of an application that cannot serve any requests. */
     public static final String DOWN = "down";
 
+    /** Means that the operator is taking an application away, so that its lack of endpoints is no outage. */
+    public static final String LEAVING = "leaving";
+
     /** Means that one of an application's endpoints is unavailable, but the application still works. */
     public static final String DEGRADED = "degraded";
 

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -71,6 +72,22 @@ final class ApplicationProblems {
      */
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
+    /** The applications that the operator is taking away. Rebuilt along with the problem list. */
+    private final Set<String> leaving = new HashSet<>();
+
+    /** Records that a machine gives up an application on purpose. Call this before {@link #of}. */
+    void expectAbsence(String application, String machine) {
+        if (ranLastOn(application, machine)) {
+            leaving.add(application);
+        }
+    }
+
+    private boolean ranLastOn(String application, String machine) {
+        Lost known = lost.get(application);
+        String last = known == null ? lastMachine(application) : known.machine();
+        return last.isEmpty() || last.equals(machine);
+    }
+
     /**
      * Offers a possible cause of an application's outage, such as an invalid container label. Call this before {@link
      * #of}.
@@ -79,10 +96,8 @@ final class ApplicationProblems {
      * @return true if the outage report will include the problem, so the caller need not list it
      */
     boolean explain(String application, String machine, Problem problem) {
-        Lost known = lost.get(application);
-        String last = known == null ? lastMachine(application) : known.machine();
         List<Problem> causes = explanations.computeIfAbsent(application, name -> new ArrayList<>());
-        return (last.isEmpty() || last.equals(machine)) && causes.size() < MAX_NAMED && causes.add(problem);
+        return ranLastOn(application, machine) && causes.size() < MAX_NAMED && causes.add(problem);
     }
 
     /**
@@ -193,7 +208,11 @@ final class ApplicationProblems {
                                     && before.invited()
                                     && !machines.present().contains(machine)));
             lost.put(name, missed);
-            found.add(down(name, explained.isEmpty() ? List.of(withoutEndpoint(name, missed, machines)) : explained));
+            if (!explained.isEmpty()) {
+                found.add(down(name, explained));
+            } else if (!leaving.contains(name)) {
+                found.add(down(name, List.of(withoutEndpoint(name, missed, machines))));
+            }
         } else {
             endpoints.stream()
                     .filter(judged -> judged.endpoint().isOutOfService())
@@ -305,6 +324,7 @@ final class ApplicationProblems {
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, Consumer<Problem> forgotten) {
         explanations.clear();
+        leaving.clear();
         last = all;
         lastMachines = null;
         if (lost.isEmpty()) {

@@ -235,6 +235,10 @@ public final class ProblemMonitor {
      */
     private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Assessment>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
+        if (problem.state().equals(Problem.LEAVING)) {
+            applications.expectAbsence(application, machine);
+            return true;
+        }
         List<Assessment> offered = endpoints.get(application);
         return (offered != null
                         && offered.isEmpty()

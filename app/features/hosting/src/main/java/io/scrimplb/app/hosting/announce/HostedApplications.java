@@ -87,7 +87,7 @@ public final class HostedApplications {
             var confirmation = files.isPresent() && settings.readsTraefik()
                     ? new TraefikConfirmation(files.get().path(""))
                     : new TraefikConfirmation();
-            return new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation);
+            return new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation, files);
         });
         this.launcher = Launcher.detect(ContainerBridges.IS_BRIDGED, containers.isPresent());
 

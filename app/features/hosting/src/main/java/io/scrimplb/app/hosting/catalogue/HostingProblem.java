@@ -108,6 +108,12 @@ public enum HostingProblem implements ProblemCode {
                     "The container {container} (application {application}) does not exist on {machine}.",
                     "Create the container, or correct its name in the application.")
             .withCondition(Problem.DOWN)),
+    CONTAINER_LEAVING(warning(
+                    "docker",
+                    "A container on {machine} is going away",
+                    "The container {container} (application {application}) is stopping or has been removed.",
+                    "Do nothing. Requests wait up to 30 seconds for a new container.")
+            .withCondition(Problem.LEAVING)),
     CONTAINERS_NOT_WATCHED(error(
             "docker",
             "A container on {machine} is not served",
@@ -239,6 +245,14 @@ public enum HostingProblem implements ProblemCode {
                     + " labels to tell which those are.",
             "If you use a socket proxy, allow requests for /images there. If you trust all your"
                     + " images, you can set docker.trust-images to true instead.")),
+    IMAGE_GONE(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: its image was replaced or deleted before Scrimp LB saw it."
+                    + " Scrimp LB trusts only labels set on the container itself, and needs the image's"
+                    + " labels to tell which those are.",
+            "Create the container again from the present image. With Compose, run 'docker compose up -d"
+                    + " --force-recreate'.")),
     IMAGE_LABELS_IGNORED(error(
             "docker",
             "A container on {machine} was refused",

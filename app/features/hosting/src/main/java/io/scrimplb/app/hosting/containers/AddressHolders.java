@@ -67,7 +67,7 @@ record AddressHolders(Collection<Container> all) {
     }
 
     private static boolean hasOwnNetwork(Container container) {
-        return container.state() != Container.State.STOPPED
+        return (container.state().runs() || container.state() == Container.State.PAUSED)
                 && container.networking().owner().isEmpty();
     }
 

@@ -107,6 +107,9 @@ final class ContainerTable {
         /** When the container received a stop signal, or null if it has not. */
         private @Nullable Instant signalled;
 
+        /** Whether somebody has told the container to stop since it last started. */
+        private boolean toldToStop;
+
         /** Whether the container has exited or been paused since it was last inspected. */
         private boolean outdated;
 
@@ -126,14 +129,27 @@ final class ContainerTable {
             return container.state().runs() && signalled == null && !outdated;
         }
 
+        /** Returns whether the container has recently been told to stop, and has not exited yet. */
+        boolean isStopping(Instant now) {
+            Instant began = container.state() == State.STOPPING ? since : signalled;
+            return began != null && now.isBefore(began.plus(REPLACEMENT));
+        }
+
         boolean maySleep() {
             return labels.applications().stream()
                     .anyMatch(application -> application.config().sleep().isPresent());
         }
     }
 
-    /** @param since when the container was deleted, or when the engine was last unreachable */
-    private record Deleted(Container container, ContainerLabels labels, Instant since) {}
+    /**
+     * @param onPurpose false if the container ended by itself, and the engine then deleted it
+     * @param since when the container was deleted, or when the engine was last unreachable
+     */
+    private record Deleted(Container container, ContainerLabels labels, boolean onPurpose, Instant since) {
+        Deleted withSince(Instant other) {
+            return new Deleted(container, labels, onPurpose, other);
+        }
+    }
 
     private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparing(
                     (Entry entry) -> entry.container.created())
@@ -160,16 +176,6 @@ final class ContainerTable {
     ContainerTable(DockerConfig config, TraefikConfirmation confirmation) {
         this.config = config;
         this.confirmation = confirmation;
-    }
-
-    /**
-     * Returns the cached description of a container's image, or empty if the image has not been inspected successfully.
-     */
-    Optional<Image> imageOf(Container container) {
-        return Optional.ofNullable(entries.get(container.id()))
-                .filter(entry -> entry.container.image().equals(container.image()) && !entry.labels.isEmpty())
-                .map(entry -> entry.image)
-                .filter(image -> image.failure().isEmpty());
     }
 
     /** Returns the IDs of the containers that are not served because their images could not be inspected. */
@@ -205,6 +211,7 @@ final class ContainerTable {
         if (!sameRun || before.state() != container.state()) {
             entry.since = now;
         }
+        entry.toldToStop = (sameRun && entry.toldToStop) || container.state() == State.STOPPING;
         if (!sameRun || !container.state().runs()) {
             entry.signalled = null;
             entry.searches.clear();
@@ -254,7 +261,8 @@ final class ContainerTable {
         Entry removed = entries.remove(id);
         containers.remove(id);
         if (removed != null && !checked(removed).applications().isEmpty()) {
-            deleted.add(new Deleted(removed.container, removed.labels, now));
+            boolean onPurpose = removed.toldToStop || !removed.container.removesItself();
+            deleted.add(new Deleted(removed.container, removed.labels, onPurpose, now));
         }
         if (middlewares.remove(id)) {
             followMiddlewares();
@@ -361,6 +369,15 @@ final class ContainerTable {
         Entry entry = entries.get(id);
         if (entry != null && entry.container.endsBy(signal)) {
             entry.signalled = now;
+            entry.toldToStop = true;
+        }
+    }
+
+    /** Records that a container has exited because somebody stopped it. */
+    void stoppedOnPurpose(String id) {
+        Entry entry = entries.get(id);
+        if (entry != null) {
+            entry.toldToStop = true;
         }
     }
 
@@ -536,6 +553,7 @@ final class ContainerTable {
         });
         Collections.reverse(definitions);
         targets.forEach(target -> problemOf(target, now).ifPresent(problems::add));
+        problems.addAll(leaving(byApplication, now));
 
         Map<String, List<String>> toStop = new HashMap<>();
         byApplication.forEach((name, replicas) -> {
@@ -554,6 +572,32 @@ final class ContainerTable {
         return new Result(definitions, problems.stream().distinct().toList(), toStop);
     }
 
+    /**
+     * Reports the applications whose containers are all stopping or were removed on purpose, so that they do not count
+     * as down. A container that stays after its exit does.
+     */
+    private List<Problem> leaving(Map<String, List<Entry>> byApplication, Instant now) {
+        Map<String, Container> last = new TreeMap<>();
+        for (Deleted gone : deleted) {
+            gone.labels().applications().stream()
+                    .map(application -> application.config().name())
+                    .filter(name -> gone.onPurpose() && !byApplication.containsKey(name))
+                    .forEach(name -> last.put(name, gone.container()));
+        }
+        byApplication.forEach((name, replicas) -> {
+            if (replicas.stream().allMatch(entry -> entry.isStopping(now) && !entry.maySleep())) {
+                last.put(name, replicas.get(0).container);
+            }
+        });
+        return last.entrySet().stream()
+                .map(entry -> HostingProblem.CONTAINER_LEAVING.of(
+                        arg(
+                                "container",
+                                UntrustedText.printable(entry.getValue().name())),
+                        arg("application", entry.getKey())))
+                .toList();
+    }
+
     /** Ends the timers that have expired. A timer that began in the future restarts, because the clock was set back. */
     private void advanceTimers(Instant now, boolean connected) {
         for (Entry entry : entries.values()) {
@@ -565,8 +609,7 @@ final class ContainerTable {
             }
             deleted.removeIf(gone -> gone.labels().service().equals(entry.labels.service()));
         }
-        deleted.replaceAll(
-                gone -> new Deleted(gone.container(), gone.labels(), connected ? earlier(gone.since(), now) : now));
+        deleted.replaceAll(gone -> gone.withSince(connected ? earlier(gone.since(), now) : now));
         deleted.removeIf(gone -> !now.isBefore(gone.since().plus(REPLACEMENT)));
         interruptions.replaceAll((name, since) -> earlier(since, now));
         interruptions.values().removeIf(since -> !now.isBefore(since.plus(REPLACEMENT)));
@@ -590,7 +633,9 @@ final class ContainerTable {
     boolean hasDeadlines(Instant now) {
         for (Entry entry : entries.values()) {
             boolean settled = entry.isUp() && entry.container.state() == State.RUNNING;
-            if (entry.signalled != null || (!settled && now.isBefore(entry.since.plus(SILENT)))) {
+            if (entry.signalled != null
+                    || entry.isStopping(now)
+                    || (!settled && now.isBefore(entry.since.plus(SILENT)))) {
                 return true;
             }
         }
@@ -620,7 +665,7 @@ final class ContainerTable {
     private static Optional<Problem> stopped(String name, List<Entry> replicas, Instant now) {
         Entry newest = null;
         for (Entry entry : replicas) {
-            if (entry.container.state().runs() || now.isBefore(entry.since.plus(SILENT))) {
+            if (entry.container.state().runs() || entry.isStopping(now) || now.isBefore(entry.since.plus(SILENT))) {
                 return Optional.empty();
             }
             newest = entry;

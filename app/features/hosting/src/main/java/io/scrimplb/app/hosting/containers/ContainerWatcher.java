@@ -22,6 +22,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -68,17 +69,11 @@ public final class ContainerWatcher implements AutoCloseable {
     /** Begins a line of {@link #unconfirmedRoutes} about which the operator must be asked separately. */
     public static final String WARNING = "Warning: ";
 
-    /**
-     * How often to poll Podman for its containers. Polling is needed because Podman sends no event when a container
-     * begins to stop.
-     */
-    private static final Duration PODMAN_POLL = ContainerTable.TICK;
-
     /** How long a stop waits for the running task, which may still use the engine's event loop. */
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
-    /** How often to poll Docker's container list, in case an event was lost. */
-    private static final Duration DOCKER_POLL = Duration.ofSeconds(30);
+    /** How often to poll the container list, in case an event was lost. */
+    private static final Duration POLL = Duration.ofSeconds(30);
 
     /**
      * Maximum time that startup waits for the first container list. Without this wait, a restarted process would
@@ -119,6 +114,9 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private record Description(Container container, Image image) {}
 
+    /** The clock, and the maximum wait for the first container list. */
+    record Timing(InstantSource clock, Duration firstResultWait) {}
+
     private final DockerConfig config;
     private final Map<String, String> environment;
     private final boolean tunnels;
@@ -137,6 +135,8 @@ public final class ContainerWatcher implements AutoCloseable {
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
+    private final ContainerImages images;
+    private final PodmanStops podmanStops;
     private BiConsumer<List<Application>, List<Problem>> consumer = (applications, problems) -> {};
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
@@ -171,11 +171,26 @@ public final class ContainerWatcher implements AutoCloseable {
     private int failures;
     private boolean tickPlanned;
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
+    private Worker.Scheduled stopChecks = Worker.Scheduled.NONE;
 
-    /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
+    /**
+     * @param tunnels whether load balancers on other machines can reach this process through tunnels
+     * @param files this process's files in the state directory, if it has one
+     */
     public ContainerWatcher(
-            DockerConfig config, Map<String, String> environment, boolean tunnels, TraefikConfirmation confirmation) {
-        this(config, environment, tunnels, confirmation, new EngineClient(), InstantSource.system(), FIRST_RESULT);
+            DockerConfig config,
+            Map<String, String> environment,
+            boolean tunnels,
+            TraefikConfirmation confirmation,
+            Optional<SavedStates> files) {
+        this(
+                config,
+                environment,
+                tunnels,
+                confirmation,
+                files,
+                new EngineClient(),
+                new Timing(InstantSource.system(), FIRST_RESULT));
     }
 
     ContainerWatcher(
@@ -183,17 +198,19 @@ public final class ContainerWatcher implements AutoCloseable {
             Map<String, String> environment,
             boolean tunnels,
             TraefikConfirmation confirmation,
+            Optional<SavedStates> files,
             EngineClient engine,
-            InstantSource clock,
-            Duration firstResultWait) {
+            Timing timing) {
         this.engine = engine;
-        this.clock = clock;
-        this.firstResultWait = firstResultWait;
+        this.clock = timing.clock();
+        this.firstResultWait = timing.firstResultWait();
         this.config = config;
         this.environment = environment;
         this.tunnels = tunnels;
         this.confirmation = confirmation;
         this.table = new ContainerTable(config, confirmation);
+        this.images = new ContainerImages(engine, worker, files);
+        this.podmanStops = new PodmanStops(engine, worker, this::listIfConnected);
     }
 
     /**
@@ -204,6 +221,7 @@ public final class ContainerWatcher implements AutoCloseable {
     public void start(BiConsumer<List<Application>, List<Problem>> changed) {
         worker.execute(() -> {
             consumer = changed;
+            images.load();
             connect();
         });
         TimeLimit.awaitOrElse(settled, firstResultWait, false);
@@ -395,6 +413,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private void lost(Problem problem) {
         if (listed) {
             polls.cancel();
+            stopChecks.cancel();
             polls = worker.repeat(OUTAGE_PROBE, this::probeKnownAddresses);
         }
         listed = false;
@@ -463,6 +482,19 @@ public final class ContainerWatcher implements AutoCloseable {
         }
     }
 
+    private void poll() {
+        list();
+        if (podman) {
+            podmanStops.follow();
+        }
+    }
+
+    private void listIfConnected() {
+        if (listed) {
+            list();
+        }
+    }
+
     /**
      * Fetches the container list and inspects the containers whose state has changed. After an outage, inspects all
      * containers.
@@ -501,11 +533,12 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private void compare(List<Summary> list) {
         Map<String, Boolean> running = new HashMap<>();
-        list.forEach(summary -> running.put(summary.id(), summary.state().equals("running")));
+        list.forEach(summary -> running.put(summary.id(), summary.runs()));
         for (Container known : table.containers()) {
             Boolean runs = running.remove(known.id());
             boolean same = runs != null && runs == known.state().runs();
-            if (!listed || !same || known.state() == Container.State.STARTING) {
+            boolean changing = known.state() == Container.State.STARTING || known.state() == Container.State.STOPPING;
+            if (!listed || !same || changing) {
                 toInspect.add(known.id());
             }
         }
@@ -520,7 +553,11 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         if (!listed) {
             polls.cancel();
-            polls = worker.repeat(podman ? PODMAN_POLL : DOCKER_POLL, this::list);
+            polls = worker.repeat(POLL, this::poll);
+            if (podman) {
+                podmanStops.follow();
+                stopChecks = worker.repeat(ContainerTable.TICK, () -> podmanStops.check(table.containers()));
+            }
         }
         listed = true;
         failures = 0;
@@ -541,6 +578,8 @@ public final class ContainerWatcher implements AutoCloseable {
             }
         } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
             table.signalled(id, Container.signal(signal.orElse("")), clock.instant());
+        } else if (action.equals("stop")) {
+            table.stoppedOnPurpose(id);
         } else if (action.equals("disconnect")) {
             table.doubt(id);
         }
@@ -573,6 +612,9 @@ public final class ContainerWatcher implements AutoCloseable {
         byApplication = result.containers();
         unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
+        if (listed && toInspect.isEmpty() && inspecting.isEmpty() && undescribed.isEmpty()) {
+            images.retain(containers);
+        }
         own = containers.stream().filter(networks()::isOwn).findFirst();
         targetAddresses = table.targetAddresses();
         startingTargets = table.startingTargets(clock.instant());
@@ -608,14 +650,11 @@ public final class ContainerWatcher implements AutoCloseable {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         Container container = Container.of(json, VirtualHostVariables.NAMES);
-        return imageOf(container).thenApply(image -> Optional.of(new Description(container, image)));
+        return imageOf(container, json).thenApply(image -> Optional.of(new Description(container, image)));
     }
 
-    /**
-     * Returns the description of a container's image. The engine is queried only if the description is needed and not
-     * cached.
-     */
-    private CompletableFuture<Image> imageOf(Container container) {
+    /** Returns the description of a container's image, if it is needed. */
+    private CompletableFuture<Image> imageOf(Container container, JsonNode inspection) {
         boolean hasDefinitions = config.readsTraefik() && new TraefikLabels(container).hasDefinitions();
         if (config.trustImages()
                 || container.image().isEmpty()
@@ -624,12 +663,7 @@ public final class ContainerWatcher implements AutoCloseable {
                                 .isEmpty())) {
             return CompletableFuture.completedFuture(Image.NONE);
         }
-        return table.imageOf(container)
-                .map(CompletableFuture::completedFuture)
-                .orElseGet(() -> engine.get("/images/" + container.image() + "/json")
-                        .handle((json, failure) -> failure == null
-                                ? Image.of(json, VirtualHostVariables.NAMES)
-                                : Image.unknown(reason(failure))));
+        return images.of(container, inspection).exceptionally(failure -> Image.unknown(reason(failure)));
     }
 
     private void inspected(String id, Optional<Description> description, @Nullable Throwable failure) {

@@ -7,6 +7,7 @@ import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.containers.engine.Image;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
@@ -50,9 +51,11 @@ final class InheritedLabels {
             // Without inspecting the image, we cannot tell the user's labels from the image's untrusted ones, so refuse
             // the container. If its URLs might be protected, block them so that no other application makes them public.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
-            return (closes ? all : ContainerLabels.NONE)
-                    .refused(HostingProblem.IMAGE_NOT_INSPECTED.of(
-                            arg("container", name), arg("error", image.failure().get())));
+            Problem why = image.equals(Image.GONE)
+                    ? HostingProblem.IMAGE_GONE.of(arg("container", name))
+                    : HostingProblem.IMAGE_NOT_INSPECTED.of(
+                            arg("container", name), arg("error", image.failure().get()));
+            return (closes ? all : ContainerLabels.NONE).refused(why);
         }
         Container own = own(container, image);
         if (own.equals(container)) {

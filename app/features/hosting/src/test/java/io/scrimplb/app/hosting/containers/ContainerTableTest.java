@@ -4,6 +4,7 @@ import static io.scrimplb.app.hosting.containers.ScriptedEngine.container;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.containers.engine.Image;
@@ -19,6 +20,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerTableTest {
     private static final Duration REPLACEMENT = Duration.ofSeconds(30);
@@ -66,6 +70,49 @@ final class ContainerTableTest {
                         ? application.identity()
                         : application.name() + (application.isClosed() ? " closed" : "?"))
                 .toList();
+    }
+
+    private boolean isLeaving() {
+        return table.result(now, connected).problems().stream()
+                .anyMatch(problem -> problem.state().equals(Problem.LEAVING));
+    }
+
+    private void describeWeb(String status, boolean removesItself) {
+        ObjectNode json = container("web", "172.17.0.2", 80, DOMAIN);
+        json.withObject("/State").put("Status", status);
+        json.withObject("/HostConfig").put("AutoRemove", removesItself);
+        table.put(Container.of(json, Set.of()), Image.NONE, now);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, true", "true, true, true", "true, false, false"})
+    void aDeletedContainerLeavesOnPurposeUnlessItEndedAndRemovedItself(
+            boolean removesItself, boolean signalled, boolean onPurpose) {
+        describeWeb("running", removesItself);
+        if (signalled) {
+            table.signalled("web", 15, now);
+        }
+        table.interrupted("web");
+        describeWeb("exited", removesItself);
+        assertThat(isLeaving()).as("while it is only stopped").isFalse();
+
+        table.remove("web", now);
+
+        assertThat(isLeaving()).isEqualTo(onPurpose);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"running", "stopping"})
+    void aContainerThatTakesTooLongToStopCountsAsAnOutage(String status) {
+        describeWeb(status, false);
+        table.signalled("web", 15, now);
+
+        after(Duration.ofSeconds(10));
+        assertThat(table.result(now, connected).problems()).hasSize(1);
+        assertThat(isLeaving()).isTrue();
+
+        after(ContainerTable.REPLACEMENT);
+        assertThat(isLeaving()).isFalse();
     }
 
     @Test

@@ -347,7 +347,54 @@ final class ContainerWatcherTest {
                 "Scrimp LB has no network route to the container hidden (application hidden). Hint: Publish its port");
 
         engine.state("web", "stopping", "");
-        awaitAnnounced("hidden?", "web?");
+        awaitWhilePodmanReports("hidden?", "web?");
+    }
+
+    private void awaitWhilePodmanReports(String... identities) {
+        await().untilAsserted(() -> {
+            engine.reportStatistics();
+            assertThat(announced).last().isEqualTo(List.of(identities));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aContainerThatPodmanStopsGetsNoRequestsAlthoughItIsCalledRunning(boolean hasStatistics) throws IOException {
+        engine.playPodman();
+        if (!hasStatistics) {
+            engine.failing().add(ScriptedEngine.STATISTICS);
+        }
+        watch(web("web-1"), web("web-2"));
+        awaitAnnounced("blog-web/web-1", "blog-web/web-2");
+
+        engine.beginStopInPodman("web-1");
+
+        awaitWhilePodmanReports("blog-web/web-2", "blog-web?");
+    }
+
+    @Test
+    void aContainerIsServedIfItsImageWasBuiltAgainWithoutAChange() throws IOException {
+        engine.runFromImage(web("web-1"), "scrimp.name=vault");
+        engine.rebuild("web-1", "scrimp.name=vault");
+
+        watch();
+
+        awaitAnnounced("blog-web/web-1");
+    }
+
+    @Test
+    void anotherBuildDoesNotVouchForAnImageThatWasNeverSeen() throws IOException {
+        engine.runFromImage(web("web-1"), "scrimp.name=vault");
+        engine.rebuild("web-1");
+
+        watch();
+
+        awaitProblem("--force-recreate");
+        assertThat(applications).isEmpty();
+
+        engine.destroy("web-1");
+        engine.runFromImage(web("web-2"));
+        awaitAnnounced("blog-web/web-2");
     }
 
     @Test

@@ -36,11 +36,16 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptedEngine implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
+    static final String STATISTICS = "GET /v4.0.0/libpod/containers/stats?interval=1";
+
     private final Path socket;
     private final Map<String, ObjectNode> containers = new ConcurrentHashMap<>();
     private final Map<String, ObjectNode> images = new ConcurrentHashMap<>();
     private final List<SocketChannel> subscribers = new CopyOnWriteArrayList<>();
+    private final Map<String, ObjectNode> tags = new ConcurrentHashMap<>();
+    private final List<SocketChannel> statisticsReaders = new CopyOnWriteArrayList<>();
     private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final Set<String> dropped = ConcurrentHashMap.newKeySet();
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
     private final AtomicInteger runs = new AtomicInteger();
     private volatile boolean podman;
@@ -109,9 +114,9 @@ public final class ScriptedEngine implements AutoCloseable {
                 Map.of("DOCKER_HOST", "unix://" + socket),
                 true,
                 new TraefikConfirmation(),
+                Optional.empty(),
                 new EngineClient(NEVER, NEVER, EngineClient.FORWARDER),
-                new TestClock(),
-                NEVER);
+                new ContainerWatcher.Timing(new TestClock(), NEVER));
     }
 
     public Path socket() {
@@ -167,7 +172,52 @@ public final class ScriptedEngine implements AutoCloseable {
         image.at("/Config/Labels")
                 .properties()
                 .forEach(label -> container.withObject("/Config/Labels").putIfAbsent(label.getKey(), label.getValue()));
+        container.withObject("/Config").put("Image", container.path("Id").asText() + ":latest");
+        container.putObject("ImageManifestDescriptor").put("digest", manifestOf(labels));
         run(container.put("Image", id));
+    }
+
+    /**
+     * Builds the image of a container again. With the containerd store, Docker drops the old image although the container
+     * still uses it. The new image has another ID even if nothing has changed, but then it has the same manifest.
+     */
+    public void rebuild(String container, String... labels) {
+        ObjectNode image = container("sha256:rebuilt", "", 0, labels);
+        ArrayNode manifests = image.putArray("Manifests");
+        manifests.addObject().put("ID", manifestOf(labels)).put("Kind", "image").put("Available", true);
+        manifests
+                .addObject()
+                .put("ID", "sha256:origin")
+                .put("Kind", "attestation")
+                .put("Available", true);
+        tags.put("GET /images/" + container + ":latest/json?manifests=1", image);
+        images.remove("sha256:" + container);
+        dropped.add("sha256:" + container);
+    }
+
+    private static String manifestOf(String... labels) {
+        return "sha256:" + List.of(labels).hashCode();
+    }
+
+    /** Begins to stop a container as Podman 5.6 does: without an event, and with the status {@code running}. */
+    public void beginStopInPodman(String id) {
+        change(id, json -> json.withObject("/State").put("Running", false));
+    }
+
+    private static boolean isStopping(JsonNode container) {
+        return !container.at("/State/Running").asBoolean(true);
+    }
+
+    /** Sends Podman's statistics of the running containers, which it does every second. */
+    public synchronized void reportStatistics() {
+        ObjectNode report = JSON.createObjectNode().putNull("Error");
+        ArrayNode statistics = report.putArray("Stats");
+        containers.forEach((id, json) -> {
+            if (json.at("/State/Status").asText().equals("running") && !isStopping(json)) {
+                statistics.addObject().put("ContainerID", id).put("SystemNano", 1_799_000_000_000_000_000L);
+            }
+        });
+        sendLine(statisticsReaders, report + "\n");
     }
 
     public void run(ObjectNode container) {
@@ -232,12 +282,15 @@ public final class ScriptedEngine implements AutoCloseable {
     private synchronized void send(String type, String id, String action, Map<String, String> attributes) {
         ObjectNode event = JSON.createObjectNode().put("Type", type).put("Action", action);
         event.putObject("Actor").put("ID", id).set("Attributes", JSON.valueToTree(attributes));
-        String line = event + "\n";
-        for (SocketChannel subscriber : subscribers) {
+        sendLine(subscribers, event + "\n");
+    }
+
+    private static void sendLine(List<SocketChannel> readers, String line) {
+        for (SocketChannel subscriber : readers) {
             try {
                 write(subscriber, chunk(line.substring(0, 10)) + chunk(line.substring(10)));
             } catch (IOException gone) {
-                subscribers.remove(subscriber);
+                readers.remove(subscriber);
             }
         }
     }
@@ -253,7 +306,12 @@ public final class ScriptedEngine implements AutoCloseable {
             in.lines().takeWhile(line -> !line.isEmpty()).forEach(header -> {});
             requests.add(request);
             if (request.equals("GET /events")) {
-                subscribe(client);
+                subscribe(client, subscribers);
+                return;
+            }
+            if (request.equals(STATISTICS) && !failing.contains(request)) {
+                subscribe(client, statisticsReaders);
+                reportStatistics();
                 return;
             }
             try (client) {
@@ -269,13 +327,13 @@ public final class ScriptedEngine implements AutoCloseable {
         }
     }
 
-    private synchronized void subscribe(SocketChannel client) throws IOException {
+    private synchronized void subscribe(SocketChannel client, List<SocketChannel> readers) throws IOException {
         if (server == null) {
             client.close();
             return;
         }
         write(client, head(200));
-        subscribers.add(client);
+        readers.add(client);
     }
 
     private String head(int status) {
@@ -293,12 +351,16 @@ public final class ScriptedEngine implements AutoCloseable {
             ArrayNode list = JSON.createArrayNode();
             containers.forEach((id, json) -> list.addObject()
                     .put("Id", id)
+                    .put("Status", isStopping(json) ? "Stopping" : "")
                     .put("State", json.at("/State/Status").asText()));
             return list;
         }
         String id = request.split("/", -1)[2];
         if (request.startsWith("GET /images/")) {
-            return images.getOrDefault(id, JSON.createObjectNode());
+            if (request.endsWith("?manifests=1")) {
+                return tags.get(request);
+            }
+            return images.getOrDefault(id, dropped.contains(id) ? null : JSON.createObjectNode());
         }
         if (request.endsWith("/start")) {
             start(id);
@@ -333,9 +395,11 @@ public final class ScriptedEngine implements AutoCloseable {
             server = null;
         }
         Files.deleteIfExists(socket);
-        for (SocketChannel subscriber : subscribers) {
-            subscriber.close();
+        for (List<SocketChannel> readers : List.of(subscribers, statisticsReaders)) {
+            for (SocketChannel reader : readers) {
+                reader.close();
+            }
+            readers.clear();
         }
-        subscribers.clear();
     }
 }

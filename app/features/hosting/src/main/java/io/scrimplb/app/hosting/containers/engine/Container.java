@@ -32,6 +32,7 @@ import java.util.stream.Stream;
  * @param started when the container was last started
  * @param variables the requested subset of its environment variables
  * @param stopSignal the number of its stop signal
+ * @param removesItself whether the engine deletes it when it exits, as with {@code --rm}
  * @param exposed its TCP ports
  * @param exposedUdp its UDP ports
  */
@@ -45,6 +46,7 @@ public record Container(
         Map<String, String> labels,
         Map<String, String> variables,
         int stopSignal,
+        boolean removesItself,
         Set<Integer> exposed,
         Set<Integer> exposedUdp,
         Networking networking) {
@@ -56,12 +58,14 @@ public record Container(
         STARTING,
         UNHEALTHY,
         PAUSED,
-        /** The container is stopped or stopping, or has never been started. */
+        /** Podman has told the container to stop. Docker reports that only as an event. */
+        STOPPING,
+        /** The container is stopped, or has never been started. */
         STOPPED;
 
         /** Returns whether the container's processes run, whatever their health. */
         public boolean runs() {
-            return this != PAUSED && this != STOPPED;
+            return this != PAUSED && this != STOPPING && this != STOPPED;
         }
     }
 
@@ -131,6 +135,7 @@ public record Container(
                 reply.labels(),
                 reply.variables(wanted),
                 signal(config.flatMap(Config::stopSignal).map(JsonNode::asText).orElse("")),
+                reply.hostConfig().flatMap(HostConfig::autoRemove).orElse(false),
                 exposed(config, networking.published().keySet(), TCP_PORT),
                 exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
                 networking);
@@ -148,6 +153,7 @@ public record Container(
                 otherLabels,
                 otherVariables,
                 stopSignal,
+                removesItself,
                 exposed,
                 exposedUdp,
                 networking);
@@ -175,9 +181,16 @@ public record Container(
     }
 
     private static State state(RunState state) {
-        if (!state.status().equals("running")) {
-            return state.status().equals("paused") ? State.PAUSED : State.STOPPED;
-        }
+        return switch (state.status()) {
+            // Podman 5.6 and newer call a container that is stopping "running", and only clear the flag.
+            case "running" -> state.running().orElse(true) ? health(state) : State.STOPPING;
+            case "stopping" -> State.STOPPING;
+            case "paused" -> State.PAUSED;
+            default -> State.STOPPED;
+        };
+    }
+
+    private static State health(RunState state) {
         return switch (state.health().map(Health::status).orElse("")) {
             case "starting" -> State.STARTING;
             case "unhealthy" -> State.UNHEALTHY;

@@ -39,6 +39,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +83,13 @@ public final class EngineClient implements AutoCloseable {
         void subscribed(boolean podman);
 
         void onEvent(EngineReplies.Event event);
+    }
+
+    /** Receives a response that has one JSON object in each line, and no end. */
+    private interface Lines {
+        default void begin(HttpResponse response) {}
+
+        void accept(JsonNode line);
     }
 
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -134,7 +142,24 @@ public final class EngineClient implements AutoCloseable {
 
     /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
     public CompletableFuture<?> follow(Events events) {
-        return send(HttpMethod.GET, "/events", new Exchange(events), answerTimeout);
+        Lines lines = new Lines() {
+            @Override
+            public void begin(HttpResponse response) {
+                events.subscribed(response.headers().contains("Libpod-Api-Version"));
+            }
+
+            @Override
+            public void accept(JsonNode line) {
+                events.onEvent(Json.read(line, EngineReplies.Event.class));
+            }
+        };
+        return send(HttpMethod.GET, "/events", new Exchange(lines), answerTimeout);
+    }
+
+    /** Like {@link #follow}, for the statistics that Podman sends every second. */
+    public CompletableFuture<?> followStatistics(Consumer<EngineReplies.Statistics> reports) {
+        Lines lines = line -> reports.accept(Json.read(line, EngineReplies.Statistics.class));
+        return send(HttpMethod.GET, "/v4.0.0/libpod/containers/stats?interval=1", new Exchange(lines), answerTimeout);
     }
 
     private CompletableFuture<JsonNode> send(HttpMethod method, String path, Exchange exchange, Duration limit) {
@@ -144,7 +169,7 @@ public final class EngineClient implements AutoCloseable {
         }
         FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, Unpooled.EMPTY_BUFFER);
         request.headers().set(HttpHeaderNames.HOST, "localhost").set(HttpHeaderNames.CONTENT_LENGTH, 0);
-        exchange.mayBeMissing = method.equals(HttpMethod.GET) && exchange.events == null;
+        exchange.mayBeMissing = method.equals(HttpMethod.GET) && exchange.lines == null;
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
                 .channel(to instanceof UnixDomainSocketAddress ? NioDomainSocketChannel.class : NioSocketChannel.class)
@@ -227,16 +252,16 @@ public final class EngineClient implements AutoCloseable {
         loops.close();
     }
 
-    /** Reads one response, which is either a JSON document or a stream with one event per line. */
+    /** Reads one response, which is either a JSON document or a stream of lines. */
     private final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         private final CompletableFuture<JsonNode> result = new CompletableFuture<>();
-        private final @Nullable Events events;
+        private final @Nullable Lines lines;
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
         private boolean mayBeMissing;
         private int status;
 
-        Exchange(@Nullable Events events) {
-            this.events = events;
+        Exchange(@Nullable Lines lines) {
+            this.lines = lines;
         }
 
         @Override
@@ -249,8 +274,8 @@ public final class EngineClient implements AutoCloseable {
             }
             if (message instanceof HttpResponse response) {
                 status = response.status().code();
-                if (events != null && isStreaming()) {
-                    events.subscribed(response.headers().contains("Libpod-Api-Version"));
+                if (lines != null && isStreaming()) {
+                    lines.begin(response);
                 }
             }
             if (message instanceof HttpContent content) {
@@ -262,7 +287,7 @@ public final class EngineClient implements AutoCloseable {
         }
 
         private boolean isStreaming() {
-            return events != null && status == HttpURLConnection.HTTP_OK;
+            return lines != null && status == HttpURLConnection.HTTP_OK;
         }
 
         private void take(ByteBuf bytes) throws IOException {
@@ -272,10 +297,10 @@ public final class EngineClient implements AutoCloseable {
                 if (body.size() > MAX_ANSWER_BYTES) {
                     throw new IOException("its response is larger than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
                 }
-                if (events != null && line > 0) {
-                    JsonNode event = Json.parse(body.toByteArray());
-                    if (event.isObject()) {
-                        events.onEvent(Json.read(event, EngineReplies.Event.class));
+                if (lines != null && line > 0) {
+                    JsonNode json = Json.parse(body.toByteArray());
+                    if (json.isObject()) {
+                        lines.accept(json);
                     }
                     body.reset();
                 }

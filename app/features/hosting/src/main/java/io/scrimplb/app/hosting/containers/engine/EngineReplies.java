@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The parts of Docker's and Podman's replies that we use. The engines omit fields that are empty, or set them to null. */
 public final class EngineReplies {
@@ -30,7 +31,30 @@ public final class EngineReplies {
     /** An element of the reply to {@code /containers/json}. */
     @Json.EmptyIfMissing
     @JsonNaming(UpperCamelCaseStrategy.class)
-    public record Summary(String id, String state) {}
+    public record Summary(String id, String state, String status) {
+        /** Podman 5.6 and newer give a container that is stopping the state {@code running}. */
+        public boolean runs() {
+            return state.equals("running") && !status.equals("Stopping");
+        }
+    }
+
+    /** A line of Podman's reply to {@code /libpod/containers/stats}. */
+    @Json.EmptyIfMissing
+    @JsonNaming(UpperCamelCaseStrategy.class)
+    public record Statistics(List<Usage> stats) {
+        /** Returns the IDs of the running containers. Podman 4 also lists the others, without a time of measurement. */
+        public Set<String> running() {
+            return stats.stream()
+                    .filter(usage -> usage.systemNano().orElse(0L) != 0)
+                    .map(Usage::id)
+                    .collect(Collectors.toSet());
+        }
+    }
+
+    /** One container's part of the {@link Statistics}. */
+    @Json.EmptyIfMissing
+    @JsonNaming(UpperCamelCaseStrategy.class)
+    public record Usage(@JsonProperty("ContainerID") String id, Optional<Long> systemNano) {}
 
     /** A line of the reply to {@code /events}. */
     @Json.EmptyIfMissing
@@ -73,7 +97,9 @@ public final class EngineReplies {
             Optional<RunState> state,
             Optional<Config> config,
             Optional<HostConfig> hostConfig,
-            Optional<NetworkSettings> networkSettings) {
+            Optional<NetworkSettings> networkSettings,
+            Optional<Descriptor> imageManifestDescriptor,
+            List<Manifest> manifests) {
         Map<String, String> labels() {
             return new TreeMap<>(config.map(Config::labels).orElse(Map.of()));
         }
@@ -92,7 +118,15 @@ public final class EngineReplies {
 
     @Json.EmptyIfMissing
     @JsonNaming(UpperCamelCaseStrategy.class)
-    record RunState(String status, String startedAt, Optional<Health> health) {}
+    record RunState(String status, Optional<Boolean> running, String startedAt, Optional<Health> health) {}
+
+    @Json.EmptyIfMissing
+    record Descriptor(String digest) {}
+
+    /** @param available whether its content is on the engine's machine */
+    @Json.EmptyIfMissing
+    @JsonNaming(UpperCamelCaseStrategy.class)
+    record Manifest(@JsonProperty("ID") String id, String kind, Optional<Boolean> available) {}
 
     @Json.EmptyIfMissing
     @JsonNaming(UpperCamelCaseStrategy.class)
@@ -102,6 +136,7 @@ public final class EngineReplies {
     @Json.EmptyIfMissing
     @JsonNaming(UpperCamelCaseStrategy.class)
     record Config(
+            String image,
             Map<String, String> labels,
             List<String> env,
             Optional<JsonNode> stopSignal,
@@ -109,7 +144,7 @@ public final class EngineReplies {
 
     @Json.EmptyIfMissing
     @JsonNaming(UpperCamelCaseStrategy.class)
-    record HostConfig(String networkMode) {}
+    record HostConfig(String networkMode, Optional<Boolean> autoRemove) {}
 
     /** @param ports the published ports. The engine lists other exposed ports as null */
     @JsonNaming(UpperCamelCaseStrategy.class)

@@ -17,6 +17,9 @@ public record Image(Map<String, String> labels, Map<String, String> variables, O
     /** An empty image, from which a container inherits no labels or variables. */
     public static final Image NONE = new Image(Map.of(), Map.of(), Optional.empty());
 
+    /** An image that the engine no longer has, although a container uses it. */
+    public static final Image GONE = unknown("the container engine cannot find it");
+
     /**
      * Parses the response of {@code /images/ID/json}.
      *
@@ -24,7 +27,7 @@ public record Image(Map<String, String> labels, Map<String, String> variables, O
      */
     public static Image of(JsonNode json, Set<String> wanted) {
         if (!json.isObject()) {
-            return unknown("the container engine cannot find it");
+            return GONE;
         }
         var reply = Json.read(json, EngineReplies.Inspection.class);
         return new Image(reply.labels(), reply.variables(wanted), Optional.empty());
