@@ -38,7 +38,8 @@ final class DnsClient {
         }
         Optional<Message> whole = udp(server, query.toWire())
                 .filter(response -> !response.getHeader().getFlag(Flags.TC));
-        Message response = whole.isPresent() ? whole.get() : new Message(tcp(server, query.toWire()));
+        Message response =
+                whole.isPresent() ? whole.get() : new Message(tcp(server, query.toWire(), TCP_TIMEOUT_MILLIS));
         if (response.getHeader().getID() != query.getHeader().getID()) {
             throw new IOException("the response belongs to another query");
         }
@@ -58,15 +59,15 @@ final class DnsClient {
         }
     }
 
-    static byte[] tcp(InetSocketAddress server, byte[] request) throws IOException {
+    static byte[] tcp(InetSocketAddress server, byte[] request, int timeoutMillis) throws IOException {
         try (Socket socket = new Socket()) {
-            socket.connect(server, TCP_TIMEOUT_MILLIS);
+            socket.connect(server, timeoutMillis);
             socket.getOutputStream()
                     .write(ByteBuffer.allocate(Short.BYTES + request.length)
                             .putShort((short) request.length)
                             .put(request)
                             .array());
-            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TCP_TIMEOUT_MILLIS);
+            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
             int length = Short.toUnsignedInt(
                     ByteBuffer.wrap(read(socket, Short.BYTES, deadline)).getShort());
             return read(socket, length, deadline);

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * asynchronous action. See "Zone RRSets" and "Zone RRSet Actions" at docs.hetzner.cloud/reference/cloud.
  */
 final class HetznerStore implements ProviderStore {
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final int MAX_POLLS = 60;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** How long an action may run. This is what lego allows. */
+    private static final Duration ACTION_LIMIT = Duration.ofMinutes(2);
 
     private record Value(String value) {}
 
@@ -31,8 +33,10 @@ final class HetznerStore implements ProviderStore {
     }
 
     private final JsonApi api;
+    private final ChallengeDns.Time time;
 
-    HetznerStore(JsonApi api) {
+    HetznerStore(JsonApi api, ChallengeDns.Time time) {
+        this.time = time;
         this.api = api;
     }
 
@@ -118,13 +122,27 @@ final class HetznerStore implements ProviderStore {
 
     private void act(String method, String path, @Nullable RrSet body) throws IOException {
         JsonNode action = api.send(method, path, body).path("action");
-        for (int i = 0; i < MAX_POLLS && action.path("status").asText().equals("running"); i++) {
-            LockSupport.parkNanos(POLL_NANOS);
+        long start = time.nanos();
+        while (action.path("status").asText().equals("running")) {
+            if (time.nanos() - start >= ACTION_LIMIT.toNanos()) {
+                throw new IOException(
+                        method + " " + path + " is still running after " + ACTION_LIMIT.toSeconds() + " s");
+            }
+            pause();
             action = api.send("GET", "/actions/" + action.path("id").asLong(), null)
                     .path("action");
         }
         if (!action.path("status").asText().equals("success")) {
             throw new IOException(method + " " + path + " did not succeed" + api.reason(action));
+        }
+    }
+
+    private void pause() throws InterruptedIOException {
+        try {
+            time.sleep(POLL_INTERVAL);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
         }
     }
 }

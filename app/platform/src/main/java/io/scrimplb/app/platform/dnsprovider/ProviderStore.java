@@ -2,10 +2,14 @@ package io.scrimplb.app.platform.dnsprovider;
 
 import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.function.Supplier;
 
 /** A DNS provider that can store both the load balancers' address records and ACME challenge records. */
 public interface ProviderStore extends RecordStore, TxtStore {
+    /** How long a provider's API may take to answer. */
+    Duration API_TIMEOUT = Duration.ofSeconds(30);
+
     /** Requests the zone's name servers, because an API refuses that for a zone that it does not have. */
     @Override
     default Hosting hosts(String zone) throws IOException {
@@ -26,7 +30,7 @@ public interface ProviderStore extends RecordStore, TxtStore {
      * @param target any provider other than a command
      */
     static ProviderStore open(DnsProvider target) {
-        return open(target, BoundedHttpClient::remote);
+        return open(target, () -> BoundedHttpClient.remote(BoundedHttpClient.CONNECT_TIMEOUT, API_TIMEOUT));
     }
 
     /** @param http creates the client for a provider that has an HTTP API */
@@ -38,7 +42,7 @@ public interface ProviderStore extends RecordStore, TxtStore {
         return switch (account.provider()) {
             case CLOUDFLARE -> new CloudflareStore(api);
             case DIGITALOCEAN -> new DigitalOceanStore(api);
-            case HETZNER -> new HetznerStore(api);
+            case HETZNER -> new HetznerStore(api, new ChallengeDns.Time() {});
             default -> throw new IllegalArgumentException(account.provider() + " has no HTTP API");
         };
     }

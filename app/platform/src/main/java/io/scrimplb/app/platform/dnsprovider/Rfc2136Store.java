@@ -25,6 +25,9 @@ import org.xbill.DNS.Update;
  * and applied atomically.
  */
 final class Rfc2136Store implements ProviderStore {
+    /** An update takes longer than a query, because the server has to save and perhaps sign it. */
+    private static final int TIMEOUT_MILLIS = 10_000;
+
     private final DnsProvider.Rfc2136 config;
     private final TSIG key;
 
@@ -141,7 +144,8 @@ final class Rfc2136Store implements ProviderStore {
             return DnsClient.tcp(
                     new InetSocketAddress(
                             config.server().host(), config.server().port()),
-                    request);
+                    request,
+                    TIMEOUT_MILLIS);
         } catch (IOException e) {
             throw new IOException(config.server() + " does not respond: " + IoErrorText.text(e), e);
         }

@@ -58,7 +58,7 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     /** Whether the resolver answers from its own data, as that of a LAN does for the LAN's domain. */
     private boolean resolverAnswersItself;
 
-    private long seconds;
+    private volatile long seconds;
     private int removals;
 
     @Override
@@ -68,7 +68,7 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
 
     @Override
     public void sleep(Duration time) {
-        seconds += time.toSeconds();
+        seconds = seconds + time.toSeconds();
     }
 
     @Override
@@ -205,6 +205,31 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
                 assertThat(seconds).isBetween(20L, 30L);
             }
         }
+    }
+
+    @Test
+    void anActionOfHetznerMayRunForTwoMinutesButNotForEver() throws IOException {
+        try (LocalHttp api = hetznerWhoseActionsEndAt(119)) {
+            hetzner(api).add(RECORD);
+        }
+        try (LocalHttp api = hetznerWhoseActionsEndAt(NEVER)) {
+            assertThatThrownBy(() -> hetzner(api).add(RECORD)).hasMessageEndingWith("is still running after 120 s");
+        }
+    }
+
+    private HetznerStore hetzner(LocalHttp api) {
+        return new HetznerStore(
+                new JsonApi(URI.create(api.url()), "token", BoundedHttpClient.direct(Patience.NEVER)), this);
+    }
+
+    private LocalHttp hetznerWhoseActionsEndAt(long second) throws IOException {
+        return new LocalHttp(exchange -> {
+            String answer = "{'rrsets': [], 'action': {'id': 7, 'status': '%s'}}"
+                    .formatted(seconds < second ? "running" : "success");
+            // On a reused connection, each response would wait for a delayed acknowledgement.
+            exchange.getResponseHeaders().set("Connection", "close");
+            LocalHttp.text(exchange, 200, answer.replace('\'', '"'));
+        });
     }
 
     private static String zoneOf(ChallengeDns dns, String name) throws IOException {

@@ -55,7 +55,11 @@ public interface Actuator {
         private static final long serialVersionUID = 1;
 
         OrderRejectedException(IOException cause) {
-            super(cause.getMessage(), cause);
+            this(cause, "");
+        }
+
+        OrderRejectedException(IOException cause, String advice) {
+            super(cause.getMessage() + advice, cause);
         }
     }
 }

@@ -17,6 +17,9 @@ import java.util.List;
 final class DigitalOceanActuator implements Actuator {
     private static final int MAX_PAGES = 40;
 
+    /** What a token needs to create a droplet. DigitalOcean's refusal does not say which scope is missing. */
+    private static final String SCOPES = "droplet:create, tag:create, image:read, ssh_key:read and vpc:read";
+
     @JsonNaming(SnakeCaseStrategy.class)
     private record NewDroplet(
             String name,
@@ -49,7 +52,12 @@ final class DigitalOceanActuator implements Actuator {
                 List.of(MachineRequests.MARK),
                 server.sshKeys().stream().map(MachineRequests::idOrName).toList(),
                 server.network());
-        MachineRequests.create(api, "/droplets", droplet);
+        try {
+            MachineRequests.create(api, "/droplets", droplet);
+        } catch (OrderRejectedException e) {
+            boolean isForbidden = e.getCause() instanceof JsonApi.StatusException refusal && refusal.status() == 403;
+            throw isForbidden ? new OrderRejectedException(e, "; check that the token has the scopes " + SCOPES) : e;
+        }
     }
 
     @Override

@@ -97,6 +97,17 @@ class ActuatorTest {
     }
 
     @Test
+    void digitalOceanRefusesATagWithoutItsScopeAndTheErrorNamesTheScopes() throws Exception {
+        try (LocalHttp api = serve(
+                "403 {\"id\": \"forbidden\", \"message\": \"You are not authorized to perform this operation\"}")) {
+            assertThatThrownBy(
+                            () -> actuator(ProviderType.DIGITALOCEAN, api.url()).add(ORDER))
+                    .isInstanceOf(OrderRejectedException.class)
+                    .hasMessageContainingAll("not authorized", "tag:create");
+        }
+    }
+
+    @Test
     void hetznerRemovesOnlyTheMarkedServerOfThatName() throws Exception {
         String list = "200 {\"servers\": [{\"id\": 9000000000, \"name\": \"" + NAME + "\", \"labels\": %s}]}";
         try (LocalHttp api = serve(
