@@ -70,7 +70,7 @@ check_one_command() {
   # What a machine of 512 MB gets by default.
   echo SCRIMP_LIMITS_MEMORY=192m >>"$work/host/root/etc/scrimplb/environment.lb"
   has "sudo scrimp lb --docker" "equivalent to root; 'sudo scrimp lb --no-docker'" \
-    "$(as_admin host sudo scrimp lb --docker --acme me@example.com 2>&1)"
+    "$(as_admin host sudo scrimp lb --docker --acme 2>&1)"
   on host sh -ec 'mkdir -p /var/www/shop; echo "<?php echo 6 * 7;" >/var/www/shop/index.php'
   quietly as_admin host sudo scrimp add --php --help
   [[ $(on host id -nG scrimplb) != *www-data* ]] || fail "--help has granted the group of php-fpm"

@@ -152,7 +152,7 @@ check_tampering() {
 # serve_and_upgrade WHAT COMMAND...: serves HTTPS with one command, and then upgrades to the second site under load.
 serve_and_upgrade() {
   local before
-  quietly as_customer 'sudo scrimp lb --app blog=3000,blog.example.com --acme me@example.com'
+  quietly as_customer 'sudo scrimp lb --app blog=3000,blog.example.com --acme'
   await "an answer by HTTPS" prints Hello as_customer 'curl -fsS --max-time 20 https://blog.example.com/'
   before=$(on "$customer" systemctl show --value --property MainPID scrimplb)
   installer_says 'is already installed'

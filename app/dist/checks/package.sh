@@ -94,7 +94,7 @@ check_occupied_ports() {
   await "the ports of the other program" prints "80 443" open_ports
   owner="python3 (process $(property old-proxy MainPID))"
   # With flags it starts the service, and without them it runs in the foreground.
-  for flags in "--app blog=8081,blog.example.com --acme me@example.com" ""; do
+  for flags in "--app blog=8081,blog.example.com --acme" ""; do
     # shellcheck disable=SC2086
     ! output=$(as_admin server sudo scrimp lb $flags 2>&1) || fail "'scrimp lb $flags' succeeds without its ports: $output"
     has "sudo scrimp lb $flags" "Port 80 is in use by $owner" "$output"

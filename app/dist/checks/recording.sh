@@ -13,7 +13,7 @@ make_recording() {
     add rule ip firewall inward iif eth0 ct state new drop'
 
   : >"$transcript"
-  record vps 'sudo scrimp lb --app blog=3000,blog.example.com --acme me@example.com'
+  record vps 'sudo scrimp lb --app blog=3000,blog.example.com --acme'
   record_visit https://blog.example.com/
   record vps 'sudo scrimp invite'
   join=$(grep -m 1 -oE 'sudo scrimp backend --join \S+' "$transcript")

@@ -6,7 +6,7 @@ name: scrimp
 services:
   lb:
     image: scrimp-lb
-    # For HTTPS, add: --acme, me@example.com
+    # For HTTPS, add: --acme
     command: [lb, --docker]
     ports: ["80:80", "443:443"]
     volumes:

@@ -20,6 +20,7 @@ import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Sha256;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -47,6 +48,7 @@ public final class AcmeModule implements FeatureModule {
                                 AcmeConfig.of(balancer.config().acmeSettings()).wildcards().stream(),
                                 wildcards.names().stream())
                         .toList(),
+                () -> fingerprint(balancer, wildcards),
                 tls -> new AcmeService(
                         AcmeSettings.of(
                                 settingsForOrders(balancer), tls, () -> challenges(balancer), wildcards::providerOf),
@@ -83,6 +85,15 @@ public final class AcmeModule implements FeatureModule {
     private static AcmeConfig settingsForOrders(BalancerCore balancer) {
         balancer.clusterSettings().awaitArrival();
         return AcmeConfig.of(balancer.config().useAcmeSettings());
+    }
+
+    /** Returns a hash of the settings for orders. It is short, because the settings contain tokens. */
+    private static String fingerprint(BalancerCore balancer, Wildcards wildcards) {
+        List<Object> settings = List.of(
+                AcmeConfig.of(balancer.config().acmeSettings()),
+                balancer.config().tls().ordering().email(),
+                wildcards.names().stream().map(wildcards::providerOf).toList());
+        return Sha256.hex(Json.text(settings)).substring(0, 8);
     }
 
     private static TxtStore challenges(BalancerCore balancer) {

@@ -29,6 +29,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     private final Supplier<TlsConfig> tls;
     private final Function<TlsConfig, Feature> factory;
     private final Supplier<List<String>> wildcards;
+    private final Supplier<String> fingerprint;
     private final CertificateRegistry registry;
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
@@ -48,6 +49,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     /**
      * @param tls supplies the current settings; must not block
      * @param wildcards supplies the wildcards to order; must not block
+     * @param fingerprint supplies the argument of {@link AcmeService#setSettings}
      * @param factory creates the {@link AcmeService}. The result type is {@code Feature} so that the JVM does not load
      *     the service class until it is needed
      * @param replacing whether this process is taking over the clients of another process
@@ -55,11 +57,13 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     AutomaticCertificates(
             Supplier<TlsConfig> tls,
             Supplier<List<String>> wildcards,
+            Supplier<String> fingerprint,
             Function<TlsConfig, Feature> factory,
             CertificateRegistry registry,
             boolean replacing) {
         this.tls = tls;
         this.wildcards = wildcards;
+        this.fingerprint = fingerprint;
         this.factory = factory;
         this.registry = registry;
         this.replacing = replacing;
@@ -121,7 +125,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         }
         AcmeService running = service;
         if (running != null) {
-            now.ordering().email().ifPresent(running::setContact);
+            running.setSettings(now.ordering().email(), fingerprint.get());
             synchronized (hostsLock) {
                 certificateHostsChanged(hosts);
             }

@@ -37,7 +37,7 @@ final class ConfigSetCommand {
                 "Saves flags of 'scrimp lb' or 'scrimp backend' in the configuration file.\nComments and"
                         + " other settings are preserved. The file is changed only if the result is valid.",
                 "",
-                "Example:  scrimp config set lb --acme me@example.com --docker",
+                "Example:  scrimp config set lb --acme --docker",
                 "",
                 "The settings apply from the next start. With the package, 'sudo scrimp lb FLAGS'",
                 "saves the flags and applies them immediately.");
@@ -80,7 +80,7 @@ final class ConfigSetCommand {
     private static void check(LoadRequest request) {
         Overrides flags = request.overrides();
         if (flags.equals(Overrides.NONE)) {
-            throw new CommandFailure(ExitCode.USAGE, "there is nothing to save; give a flag such as --acme EMAIL");
+            throw new CommandFailure(ExitCode.USAGE, "there is nothing to save; give a flag such as --acme");
         }
         if (flags.join().stream().anyMatch(Invitation::hasPrefix)) {
             throw new CommandFailure(

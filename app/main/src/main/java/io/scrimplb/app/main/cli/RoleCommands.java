@@ -30,8 +30,8 @@ final class RoleCommands {
                 "lb",
                 "Runs a load balancer. It needs no configuration file.",
                 "",
-                "Examples:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
-                "           scrimp lb --docker --acme me@example.com",
+                "Examples:  scrimp lb --app blog=3000,blog.example.com --acme",
+                "           scrimp lb --docker --acme",
                 "           scrimp lb -c /etc/scrimplb/scrimp.json",
                 "           scrimp lb --join INVITATION      (from 'scrimp invite --role lb')",
                 "           scrimp lb --replace");

@@ -165,7 +165,7 @@ final class ScrimpProgram {
                 "scrimp",
                 "A load balancer that routes to applications as soon as they announce themselves.",
                 "a command is missing",
-                "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
+                "One machine:  scrimp lb --app blog=3000,blog.example.com --acme",
                 "Another one:  scrimp invite      (prints a command to run on that machine)",
                 "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"
                         + " cannot be used");

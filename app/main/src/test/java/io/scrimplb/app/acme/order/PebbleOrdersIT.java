@@ -247,7 +247,7 @@ class PebbleOrdersIT {
 
     private AcmeSettings settings(Pebble pebble, String name, AcmeConfig.Challenge challenge, Optional<Path> hook) {
         return new AcmeSettings(
-                "me@example.com",
+                Optional.empty(),
                 pebble.directoryUrl(),
                 Optional.of(new PemTypes.Authorities(pebble.roots(), "")),
                 true,

@@ -126,8 +126,7 @@ class MistakesIT {
         await().until(() -> Files.exists(directory.resolve("state/handover/running")));
 
         assertThat(onlyComplaint(rig.scrimp("lb", "-c", file).run(), PORT)).contains("already running", "--replace");
-        assertThat(rig.scrimp("certs", "-c", file).run().stdout())
-                .anyMatch(line -> line.contains("--acme EMAIL --replace"));
+        assertThat(rig.scrimp("certs", "-c", file).run().stdout()).anyMatch(line -> line.contains("--acme --replace"));
         assertThat(rig.scrimp("certs", "-c", file)
                         .property("scrimp.installation", "image")
                         .run()

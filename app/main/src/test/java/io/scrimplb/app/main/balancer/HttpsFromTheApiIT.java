@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Part.PROGRAMS)
 final class HttpsFromTheApiIT {
     private static final String ACME = " /api/v1/config/defaults/acme";
-    private static final String ACCOUNT = "{'email': 'me@example.com', 'agree-to-terms': true}";
+    private static final String ACCOUNT = "{'agree-to-terms': true}";
 
     @TempDir
     Path directory;

@@ -147,4 +147,13 @@ class ConfigSetCommandTest {
                         () -> false)
                 .run(command.split(" "));
     }
+
+    @Test
+    void httpsNeedsNoEmailAddress() throws IOException {
+        write("scrimp.json", "{}");
+
+        assertThat(run("config set lb --acme --docker")).isZero();
+
+        assertThat(file).content().contains("agree-to-terms").doesNotContain("email");
+    }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -59,13 +60,13 @@ public final class ConfigFlags {
 
     /** Adds {@code --acme}. */
     public ConfigFlags withAcme() {
-        acme = CommandSpecs.option(
-                command,
+        acme = optionWithFallback(
+                "--acme",
                 "EMAIL",
-                "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
-                        + " this flag, you accept the CA's terms of service",
+                "",
                 Overrides::parseAcme,
-                "--acme");
+                "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
+                        + " this flag, you accept the CA's terms of service. Let's Encrypt needs no EMAIL");
         return this;
     }
 
@@ -80,6 +81,7 @@ public final class ConfigFlags {
                 "--tunnel",
                 "MODE",
                 "on",
+                mode -> mode,
                 "Receives requests through an encrypted tunnel that this backend opens. MODE is"
                         + " 'on', 'off' or 'auto'. The default is 'auto', which prefers a direct connection"
                         + " within a private network");
@@ -92,6 +94,7 @@ public final class ConfigFlags {
                 "--docker",
                 "LABELS",
                 "scrimp",
+                labels -> labels,
                 "Serves labelled Docker or Podman containers. Access to the engine's socket is equivalent to"
                         + " root. LABELS adds other label formats: 'traefik', 'virtual-host' or both");
         return this;
@@ -99,10 +102,11 @@ public final class ConfigFlags {
 
     /** Adds an option that has the value {@code fallback} if it is given without a value. */
     private Supplier<Optional<String>> optionWithFallback(
-            String name, String label, String fallback, String description) {
+            String name, String label, String fallback, UnaryOperator<String> parser, String description) {
         OptionSpec option = OptionSpec.builder(name)
                 .paramLabel(label)
                 .type(String.class)
+                .converters(CommandSpecs.checked(parser))
                 .arity("0..1")
                 .fallbackValue(fallback)
                 .description(description)

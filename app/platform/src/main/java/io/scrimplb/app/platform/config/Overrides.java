@@ -26,7 +26,7 @@ import java.util.Optional;
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
- * @param acme the contact email for automatic certificates. Giving an email implies accepting the CA's terms
+ * @param acme present if the user accepts the CA's terms: the contact email, or an empty string for none
  * @param onlyOrchestrator whether to run only as an orchestrator, without serving clients
  */
 public record Overrides(
@@ -65,9 +65,9 @@ public record Overrides(
      * @throws IllegalArgumentException with a one-line message if the value is invalid
      */
     public static String parseAcme(String text) {
-        if (!text.matches("[^@\\s]+@[^@\\s]+")) {
+        if (!text.isEmpty() && !text.matches("[^@\\s]+@[^@\\s]+")) {
             throw new IllegalArgumentException(
-                    "expected your e-mail address, such as me@example.com, not " + QuotedText.quote(text));
+                    "expected your e-mail address or no value, not " + QuotedText.quote(text));
         }
         return text;
     }

@@ -68,7 +68,7 @@ public final class SharedConfigReader {
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
     private final SharedConfig.Store store;
-    private Optional<String> acmeEmail;
+    private Optional<SharedConfig.Acme> acme;
 
     /**
      * The result of parsing all documents.
@@ -99,7 +99,7 @@ public final class SharedConfigReader {
         applications = config.applications();
         defaults = config.defaults();
         store = config.store();
-        acmeEmail = config.acmeEmail();
+        acme = config.acme();
     }
 
     /**
@@ -135,7 +135,7 @@ public final class SharedConfigReader {
                 staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
-                acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
+                acme = name.equals(ACME) ? Optional.empty() : acme;
             }
             default -> {
                 // A document of an unknown kind has no parsed settings to remove.
@@ -183,7 +183,7 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, stamps, store),
+                new SharedConfig(defaults, applications, members, staticBackends, acme, stamps, store),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 
@@ -242,7 +242,8 @@ public final class SharedConfigReader {
             case DocumentSchema.DEFAULTS -> {
                 if (name.equals(ACME)) {
                     TlsSchema.checkAccount(values, found);
-                    acmeEmail = values.find(TlsSchema.ACCOUNT_EMAIL).filter(valid -> found.isEmpty());
+                    acme = Optional.of(new SharedConfig.Acme(values.find(TlsSchema.ACCOUNT_EMAIL)))
+                            .filter(valid -> found.isEmpty());
                 } else {
                     checks.checkSettings(values, SettingsSchema.FILTERS);
                     defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());

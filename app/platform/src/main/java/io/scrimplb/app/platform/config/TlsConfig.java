@@ -41,7 +41,7 @@ public record TlsConfig(
     }
 
     public boolean ordersCertificates() {
-        return ordering.email().isPresent();
+        return ordering.isOn();
     }
 
     /**
@@ -49,10 +49,10 @@ public record TlsConfig(
      * automatic certificates.
      */
     public TlsConfig with(SharedConfig shared) {
-        if (shared.acmeEmail().isEmpty()) {
-            return this;
-        }
-        return withOrdering(new Ordering(shared.acmeEmail(), ordering.authorityHost()));
+        return shared.acme()
+                .map(acme ->
+                        withOrdering(new Ordering(true, acme.email().or(ordering::email), ordering.authorityHost())))
+                .orElse(this);
     }
 
     public TlsConfig withOrdering(Ordering other) {
@@ -92,11 +92,12 @@ public record TlsConfig(
     /**
      * The ACME settings that other modules need to know.
      *
-     * @param email the contact address for the CA; empty if ACME is off
+     * @param isOn whether the operator has agreed to the CA's terms, which turns on automatic certificates
+     * @param email the contact address for the CA, if any
      * @param authorityHost the CA's host name; empty for Let's Encrypt
      */
-    public record Ordering(Optional<String> email, Optional<String> authorityHost) {
-        static final Ordering OFF = new Ordering(Optional.empty(), Optional.empty());
+    public record Ordering(boolean isOn, Optional<String> email, Optional<String> authorityHost) {
+        static final Ordering OFF = new Ordering(false, Optional.empty(), Optional.empty());
     }
 
     /**

@@ -83,13 +83,11 @@ public final class TlsSchema {
     public static final Key<String> ACCOUNT_EMAIL = Key.of(
             "email",
             ScalarTypes.TEXT,
-            "E-mail address at which the certificate authority can reach you. Certificates are"
-                    + " ordered only when both this key and agree-to-terms are set. You can also set both keys"
-                    + " in the shared configuration, under defaults/acme.");
+            "E-mail address at which the certificate authority can reach you. Let's Encrypt needs none.");
     public static final Key<Boolean> ACCOUNT_TERMS = Key.of(
                     "agree-to-terms",
                     ScalarTypes.BOOLEAN,
-                    "Set it to true to agree to the CA's terms. Required to order certificates.")
+                    "Set it to true to agree to the CA's terms, which turns on automatic certificates. You can also set it and 'email' in the shared configuration, under defaults/acme.")
             .defaultsTo("false");
 
     /**
@@ -157,9 +155,6 @@ public final class TlsSchema {
 
     /** Checks an object that has the keys {@link #ACCOUNT_EMAIL} and {@link #ACCOUNT_TERMS}. */
     public static void checkAccount(Values account, ProblemList problems) {
-        if (!account.has(ACCOUNT_EMAIL)) {
-            problems.add(account.origin(), account.path(ACCOUNT_EMAIL), "is required");
-        }
         if (account.is(ACCOUNT_TERMS, agreed -> !agreed)) {
             problems.add(
                     account,

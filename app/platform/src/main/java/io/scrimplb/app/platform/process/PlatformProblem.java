@@ -75,7 +75,7 @@ public enum PlatformProblem implements ProblemCode {
             "A domain has no certificate on {machine}",
             "No certificate covers {domains}, so browsers refuse the connection.",
             "Upload a certificate in the console, or add it under 'certificates' in the configuration. To turn on 'acme' instead, "
-                    + Installation.CURRENT.flagAdvice("--acme EMAIL") + ".")),
+                    + Installation.CURRENT.flagAdvice("--acme") + ".")),
     CERTIFICATE_MISSING(
             error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
     CERTIFICATE_NOT_REPLACED(warning(

@@ -333,7 +333,7 @@ public final class TestCluster {
                 config.applications(),
                 config.members(),
                 config.staticBackends(),
-                config.acmeEmail(),
+                config.acme(),
                 stamps,
                 config.store()));
         registry.setPolicy(policyInForce);

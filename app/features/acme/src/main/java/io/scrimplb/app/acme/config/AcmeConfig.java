@@ -13,7 +13,8 @@ import java.util.Optional;
 /**
  * Settings for obtaining certificates from an ACME CA.
  *
- * @param email the contact address; empty unless the configuration file enables automatic certificates
+ * @param agreesToTerms whether the configuration file enables automatic certificates
+ * @param email the contact address, if any
  * @param directory the CA's directory URL; empty for Let's Encrypt
  * @param authorityRoots a PEM file with the roots used to verify the CA's TLS certificate; empty to use Java's trust
  *     store
@@ -27,6 +28,7 @@ import java.util.Optional;
  * @param wildcards the wildcard certificates to order in place of the hosts that they cover
  */
 public record AcmeConfig(
+        boolean agreesToTerms,
         Optional<String> email,
         Optional<URI> directory,
         Optional<PemTypes.Authorities> authorityRoots,
@@ -48,6 +50,7 @@ public record AcmeConfig(
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)
                 .orElse(new AcmeConfig(
+                        false,
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
@@ -64,7 +67,7 @@ public record AcmeConfig(
 
     @Override
     public Optional<TlsConfig.Ordering> certificateOrdering() {
-        return Optional.of(new TlsConfig.Ordering(email, directory.map(URI::getHost)));
+        return Optional.of(new TlsConfig.Ordering(agreesToTerms, email, directory.map(URI::getHost)));
     }
 
     /**

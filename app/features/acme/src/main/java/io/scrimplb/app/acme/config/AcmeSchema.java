@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.config;
 
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.HostPort;
@@ -24,6 +25,7 @@ import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -143,9 +145,12 @@ public final class AcmeSchema implements ConfigSection {
             return Optional.empty();
         }
         ValueOrigin flag = new ValueOrigin.Flag("--acme");
-        return Optional.of(Mapping.of(
-                flag,
-                Map.of(EMAIL.name(), Scalar.of(flag, flags.acme().get()), TERMS.name(), Scalar.of(flag, "true"))));
+        Map<String, ConfigNode> keys = new LinkedHashMap<>();
+        flags.acme()
+                .filter(email -> !email.isEmpty())
+                .ifPresent(email -> keys.put(EMAIL.name(), Scalar.of(flag, email)));
+        keys.put(TERMS.name(), Scalar.of(flag, "true"));
+        return Optional.of(Mapping.of(flag, keys));
     }
 
     @Override
@@ -191,7 +196,7 @@ public final class AcmeSchema implements ConfigSection {
     @Override
     public void warn(Values acme, ConfigWarnings warnings) {
         if (!isOn(acme)) {
-            warnings.add(acme.path() + " does not set 'email' and 'agree-to-terms', so certificates are ordered only if"
+            warnings.add(acme.path() + " does not set 'agree-to-terms', so certificates are ordered only if"
                     + " HTTPS is turned on in the console");
         }
     }
@@ -207,6 +212,7 @@ public final class AcmeSchema implements ConfigSection {
     @Override
     public AcmeConfig toConfig(Values acme, Values root) {
         return new AcmeConfig(
+                acme.need(TERMS),
                 acme.find(EMAIL),
                 acme.find(DIRECTORY),
                 acme.find(CA),

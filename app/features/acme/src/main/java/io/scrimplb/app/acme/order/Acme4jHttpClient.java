@@ -34,11 +34,13 @@ final class Acme4jHttpClient extends HttpClient {
 
     private final HttpClient client;
     private final Duration longest;
+    private final AuthorityClock clock;
 
     /** @param longest the timeout for the entire exchange, including the response body */
-    Acme4jHttpClient(HttpClient client, Duration longest) {
+    Acme4jHttpClient(HttpClient client, Duration longest, AuthorityClock clock) {
         this.client = client;
         this.longest = longest;
+        this.clock = clock;
     }
 
     @Override
@@ -46,10 +48,10 @@ final class Acme4jHttpClient extends HttpClient {
             throws IOException, InterruptedException {
         try {
             return new BoundedHttpClient(client, longest)
-                    .send(
-                            request,
-                            status -> BoundedHttpClient.MAX_BYTES,
-                            (head, body) -> pass(body, handler.apply(head)));
+                    .send(request, status -> BoundedHttpClient.MAX_BYTES, (head, body) -> {
+                        clock.responseReceived(head.headers());
+                        return pass(body, handler.apply(head));
+                    });
         } catch (InterruptedIOException e) {
             // Contrary to convention, throw this without clearing the interrupt flag. acme4j turns the exception into a
             // network error, so its caller needs the flag to recognize the interruption.

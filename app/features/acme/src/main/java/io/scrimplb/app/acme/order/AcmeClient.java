@@ -32,19 +32,25 @@ import org.shredzone.acme4j.Login;
 import org.shredzone.acme4j.OrderBuilder;
 import org.shredzone.acme4j.RenewalInfo;
 import org.shredzone.acme4j.Session;
+import org.shredzone.acme4j.connector.Connection;
 import org.shredzone.acme4j.connector.NetworkSettings;
 import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
 import org.shredzone.acme4j.exception.AcmeProtocolException;
+import org.shredzone.acme4j.exception.AcmeServerException;
 import org.shredzone.acme4j.exception.AcmeUnauthorizedException;
 import org.shredzone.acme4j.provider.GenericAcmeProvider;
 import org.shredzone.acme4j.toolbox.AcmeUtils;
 import org.shredzone.acme4j.util.CSRBuilder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An ACME client built on acme4j. Each call may block for a few minutes. Thread-safe.
  */
 final class AcmeClient {
+    private static final Logger log = LoggerFactory.getLogger(AcmeClient.class);
+
     /** Timeout for connecting and, separately, for receiving the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -53,7 +59,8 @@ final class AcmeClient {
 
     private final AcmeSettings settings;
     private final Duration timeout;
-    private volatile String email;
+    private final AuthorityClock clock = new AuthorityClock();
+    private volatile Optional<String> email;
     private @Nullable Session session;
 
     AcmeClient(AcmeSettings settings) {
@@ -72,8 +79,29 @@ final class AcmeClient {
      * service, so call this only with the operator's consent.
      */
     AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException, OrderFailure {
-        AccountBuilder builder =
-                new AccountBuilder().addEmail(email).agreeToTermsOfService().useKeyPair(pair);
+        Optional<String> contact = email;
+        try {
+            return register(pair, contact, now);
+        } catch (AcmeServerException refusal) {
+            if (contact.isEmpty() || !OrderFailure.contactRefused(refusal)) {
+                throw refusal;
+            }
+            // Let's Encrypt refuses some addresses, such as those at example.com, but needs none.
+            log.warn(
+                    "creating the account without acme.email, because {}",
+                    OrderFailure.excerpt(OrderFailure.text(refusal.getProblem())));
+            try {
+                return register(pair, Optional.empty(), now);
+            } catch (AcmeServerException second) {
+                throw OrderFailure.contactRefused(second) ? refusal : second;
+            }
+        }
+    }
+
+    private AcmeAccount register(KeyPair pair, Optional<String> contact, Instant now)
+            throws AcmeException, IOException, OrderFailure {
+        AccountBuilder builder = new AccountBuilder().agreeToTermsOfService().useKeyPair(pair);
+        contact.ifPresent(builder::addEmail);
         if (settings.externalAccount().isPresent()) {
             AcmeConfig.ExternalAccount external = settings.externalAccount().get();
             // By default, acme4j derives the algorithm from the length of the key, but some CAs accept only HS256.
@@ -90,7 +118,7 @@ final class AcmeClient {
             if (settings.externalAccount().isEmpty()) {
                 throw e;
             }
-            throw OrderFailure.authority("the account was refused, so check the credentials in acme.eab; "
+            throw OrderFailure.local("the account was refused, so check the credentials in acme.eab; "
                             + OrderFailure.text(e.getProblem()))
                     .forAllHosts();
         }
@@ -129,6 +157,18 @@ final class AcmeClient {
         return configured;
     }
 
+    AuthorityClock clock() {
+        return clock;
+    }
+
+    /** Sends a request that has no effect, and returns the CA's time; see {@link AuthorityClock#now}. */
+    Instant fetchTime(Instant ownTime) throws AcmeException, IOException {
+        try (Connection connection = session().connect()) {
+            connection.sendRequest(settings.directory().toURL(), session(), null);
+        }
+        return clock.now(ownTime);
+    }
+
     Login login(AcmeAccount account) throws IOException {
         return session().login(account.location(), account.pair());
     }
@@ -149,7 +189,7 @@ final class AcmeClient {
     record Suggestion(RenewalSchedule.Window window, Optional<Instant> again) {}
 
     /** Fetches the CA's suggested renewal window for a certificate, or returns empty if there is none. */
-    Optional<Suggestion> suggestion(AcmeAccount account, IssuedCertificate certificate)
+    Optional<Suggestion> suggestion(AcmeAccount account, IssuedCertificate certificate, Instant now)
             throws AcmeException, IOException {
         Optional<URL> base = session().resourceUrlOptional(Resource.RENEWAL_INFO);
         Optional<String> name = renewalName(certificate.leaf());
@@ -165,7 +205,7 @@ final class AcmeClient {
         } catch (MalformedURLException e) {
             throw new AcmeException("the CA's URL for renewal information is not valid", e);
         }
-        Optional<Instant> again = info.fetch();
+        Optional<Instant> again = info.fetch().map(time -> clock.toOwnTime(time, now));
         Instant start = info.getSuggestedWindowStart();
         Instant end = info.getSuggestedWindowEnd();
         return end.isBefore(start)
@@ -203,7 +243,7 @@ final class AcmeClient {
     private synchronized Session session() throws IOException {
         Session known = session;
         if (known == null) {
-            known = new Session(settings.directory(), new Provider(trust(settings.authorityRoots())));
+            known = new Session(settings.directory(), new Provider(trust(settings.authorityRoots()), clock));
             known.networkSettings().setTimeout(timeout);
             known.networkSettings().setProxySelector(ProxySelector.getDefault());
             session = known;
@@ -231,8 +271,10 @@ final class AcmeClient {
     /** acme4j's generic provider, extended to support custom trust roots. */
     private static final class Provider extends GenericAcmeProvider {
         private final @Nullable SSLContext trust;
+        private final AuthorityClock clock;
 
-        Provider(@Nullable SSLContext trust) {
+        Provider(@Nullable SSLContext trust, AuthorityClock clock) {
+            this.clock = clock;
             this.trust = trust;
         }
 
@@ -243,12 +285,12 @@ final class AcmeClient {
                     .connectTimeout(network.getTimeout())
                     .proxy(network.getProxySelector())
                     .sslContext(trust == null ? BoundedHttpClient.defaultTrust() : trust);
-            return new Acme4jHttpClient(builder.build(), network.getTimeout().multipliedBy(2));
+            return new Acme4jHttpClient(builder.build(), network.getTimeout().multipliedBy(2), clock);
         }
     }
 
     /** Sets the contact email address for accounts created from now on. */
-    void setContact(String address) {
+    void setContact(Optional<String> address) {
         email = address;
     }
 }

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.shredzone.acme4j.Authorization;
 import org.shredzone.acme4j.Certificate;
 import org.shredzone.acme4j.Login;
@@ -53,6 +55,15 @@ final class AcmeOrder {
             .plus(DomainValidation.LONGEST)
             .plus(SIGNING.multipliedBy(2))
             .plusMinutes(4);
+
+    /**
+     * After this many failures, which take most of an hour, a resumed order that is still not signed is given up. ZeroSSL
+     * can be slow, but also leaves some orders processing for days.
+     */
+    private static final int MAX_RESUMPTIONS = 8;
+
+    /** If our clock is further ahead of the CA's, the CA's clock decides whether a certificate is due. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofHours(1);
 
     /**
      * Holds the key pairs of unfinished orders, so that an order can resume after a connection failure. The keys exist
@@ -191,6 +202,9 @@ final class AcmeOrder {
         PreflightCheck.Advice advice = check();
         AcmeConfig.Challenge type = chooseChallenge(advice, objections);
         try {
+            if (predecessor.isPresent()) {
+                checkIsDue(predecessor.get());
+            }
             AcmeAccount account = account();
             try {
                 Login login = context.authority().login(account);
@@ -205,7 +219,7 @@ final class AcmeOrder {
                         throw needsAdvice ? refusal.withAdvice(lanAdvice()) : refusal;
                     }
                 }
-                return finish(order);
+                return finish(order, resumed);
             } catch (AcmeServerException e) {
                 if (OrderFailure.accountUnknown(e)) {
                     context.accountLost(account);
@@ -215,10 +229,30 @@ final class AcmeOrder {
         } catch (AcmeServerException e) {
             // If we have a private key for this host, we got as far as requesting the certificate. The CA may have
             // issued it despite the error, so resume the same order next time.
-            throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
+            throw convert(now -> OrderFailure.of(e, now)).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
             log.debug("an order for {} stopped", host, e);
-            throw OrderFailure.of(e, context.now()).resumable(true);
+            throw convert(now -> OrderFailure.of(e, now)).resumable(true);
+        }
+    }
+
+    /** Creates a failure at the CA's time, and converts it to our own clock. */
+    private OrderFailure convert(Function<Instant, OrderFailure> failure) {
+        AuthorityClock clock = context.authority().clock();
+        Instant now = context.now();
+        return failure.apply(clock.now(now)).withTimes(time -> clock.toOwnTime(time, now));
+    }
+
+    /** To a clock that is months fast, every certificate seems to have expired, including the one that would replace it. */
+    private void checkIsDue(IssuedCertificate certificate) throws AcmeException, IOException, OrderFailure {
+        Instant authorityTime = context.authority().fetchTime(context.now());
+        Duration ahead = Duration.between(authorityTime, context.now());
+        Instant due = RenewalSchedule.renewalTime(
+                certificate.notBefore(), certificate.notAfter(), record.window(), certificate.chance());
+        if (ahead.compareTo(CLOCK_TOLERANCE) > 0 && authorityTime.isBefore(due)) {
+            String amount = ahead.toDays() > 1 ? ahead.toDays() + " days" : ahead.toMinutes() + " minutes";
+            throw OrderFailure.local("this machine's clock is " + amount + " ahead of the CA's, and the present"
+                    + " certificate is not due for renewal; correct the clock");
         }
     }
 
@@ -226,7 +260,7 @@ final class AcmeOrder {
         try {
             return context.account();
         } catch (AcmeServerException e) {
-            throw OrderFailure.of(e, context.now()).forAllHosts().resumable(true);
+            throw convert(now -> OrderFailure.ofAccount(e, now));
         }
     }
 
@@ -271,7 +305,9 @@ final class AcmeOrder {
                     order.getStatus(),
                     keys.get(host, order.getLocation().toString()).isPresent());
             boolean sameHost = order.getIdentifiers().equals(List.of(AcmeClient.identifier(host)));
-            boolean inTime = order.getExpires().map(context.now()::isBefore).orElse(true);
+            boolean inTime = order.getExpires()
+                    .map(context.authority().clock().now(context.now())::isBefore)
+                    .orElse(true);
             return usable && sameHost && inTime ? Optional.of(order) : Optional.empty();
         } catch (AcmeServerException | AcmeProtocolException | MalformedURLException | IllegalArgumentException e) {
             log.debug("the order for {} cannot be resumed: {}", host, e.getMessage());
@@ -293,24 +329,29 @@ final class AcmeOrder {
         };
     }
 
-    private IssuedCertificate finish(Order order) throws AcmeException, OrderFailure, InterruptedException {
+    private IssuedCertificate finish(Order order, boolean resumed)
+            throws AcmeException, OrderFailure, InterruptedException {
         order.fetch();
         String url = order.getLocation().toString();
         Optional<KeyPair> kept = keys.get(host, url);
         boolean finalized =
                 kept.isPresent() && isUsable(order.getStatus(), true) && !isUsable(order.getStatus(), false);
-        if (finalized || order.waitUntilReady(SIGNING) == Status.READY) {
+        if (finalized || await(order, Set.of(Status.READY, Status.VALID, Status.INVALID)) == Status.READY) {
             KeyPair pair = kept.orElseGet(P256::generate);
             if (!finalized) {
                 keys.put(host, url, pair);
                 order.execute(AcmeClient.signingRequest(host, pair));
                 order.fetch();
             }
-            if (order.waitForCompletion(SIGNING) == Status.VALID) {
+            if (await(order, Set.of(Status.VALID, Status.INVALID)) == Status.VALID) {
                 IssuedCertificate certificate = certificate(order, pair);
                 keys.remove(host);
                 return certificate;
             }
+        }
+        if (order.getStatus() == Status.PENDING || order.getStatus() == Status.PROCESSING) {
+            String why = "the CA has not signed the certificate in time";
+            throw resumed && record.streak() >= MAX_RESUMPTIONS ? OrderFailure.authority(why) : OrderFailure.local(why);
         }
         // Even a VALID order is a failure at this point. Another load balancer completed the order, so we lack the
         // private key.
@@ -318,6 +359,10 @@ final class AcmeOrder {
                 order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)
                 .resumable(isUsable(order.getStatus(), keys.get(host, url).isPresent()));
+    }
+
+    private Status await(Order order, Set<Status> statuses) throws AcmeException, InterruptedException {
+        return context.authority().clock().await(order, statuses, SIGNING);
     }
 
     private IssuedCertificate certificate(Order order, KeyPair pair) throws AcmeException, OrderFailure {

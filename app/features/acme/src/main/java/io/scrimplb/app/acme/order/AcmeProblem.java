@@ -12,6 +12,17 @@ public enum AcmeProblem implements ProblemCode {
             "The order for {name} failed",
             "The certificate could not be ordered: {error}. The order will be tried again at {time}.",
             "")),
+    ACME_TOO_MANY_ORDERS(error(
+            "certificate",
+            "The order for {name} has to wait",
+            "So many certificates were ordered in the last three hours that more would exceed the CA's limit. This one"
+                    + " will be ordered at {time}.",
+            "A wildcard certificate covers many names with one order.")),
+    ACME_ORDERS_PAUSED(error(
+            "certificate",
+            "The order for {name} has to wait",
+            "Orders are paused after a failure. This certificate will be ordered at {time}.",
+            "Run 'scrimp certs' to see why the other orders have failed.")),
     ACME_HOST_INVALID(error(
             "certificate",
             "No certificate can be ordered for {name}",

@@ -28,6 +28,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -138,11 +139,17 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Sets the email address to use when registering an account with the CA, for example after the CA rejected the
-     * previous address. Does not update an account that is already registered.
+     * Applies the present settings. If they have changed, failed orders are retried soon.
+     *
+     * @param email the contact for an account that has yet to be registered; an existing account keeps its contact
+     * @param fingerprint changes with every setting that may decide whether an order succeeds
      */
-    public void setContact(String email) {
+    public void setSettings(Optional<String> email, String fingerprint) {
         client.setContact(email);
+        workers.events().execute(() -> {
+            renewals.setSettings(fingerprint);
+            publisher.markStale();
+        });
     }
 
     /**

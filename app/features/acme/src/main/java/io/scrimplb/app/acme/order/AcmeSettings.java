@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /**
  * The configuration of automatic certificates.
  *
- * @param email the contact address given to the CA
+ * @param email the contact address given to the CA, if any
  * @param directory the CA's directory URL (RFC 8555, 7.1.1)
  * @param authorityRoots a PEM file with the root certificates for the CA's HTTPS endpoint; empty for Java's roots
  * @param privateAuthority whether the CA may receive local names and private addresses
@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  * @param state the directory for the account, the certificates and the ledger
  */
 public record AcmeSettings(
-        String email,
+        Optional<String> email,
         URI directory,
         Optional<PemTypes.Authorities> authorityRoots,
         boolean privateAuthority,
@@ -64,7 +64,7 @@ public record AcmeSettings(
         List<HostPort> resolvers =
                 acme.dns().map(ChallengeDns.Settings::resolvers).orElse(List.of());
         return new AcmeSettings(
-                tls.ordering().email().orElseThrow(),
+                tls.ordering().email(),
                 acme.directory().orElse(DEFAULT_DIRECTORY),
                 acme.authorityRoots(),
                 isPrivate(acme),

@@ -30,6 +30,7 @@ final class AcmeState {
 
     private static final String ACCOUNT = "account.json";
     private static final String LEDGER = "ledger.json";
+    private static final String SETTINGS = "settings";
     private static final String PROBE = "probe";
 
     private final Clock clock;
@@ -130,16 +131,41 @@ final class AcmeState {
         Map<String, Instant> renewals = new HashMap<>();
         for (IssuedCertificate certificate : certificates.all()) {
             if (hasCertificate(certificate.host())) {
-                renewals.put(
-                        certificate.host(),
-                        RenewalSchedule.renewalTime(
-                                certificate.notBefore(),
-                                certificate.notAfter(),
-                                ledger.host(certificate.host()).window(),
-                                certificate.chance()));
+                renewals.put(certificate.host(), renewalTime(certificate));
             }
         }
         return renewals;
+    }
+
+    /** Returns whether a host has a certificate whose renewal is not due yet. */
+    boolean isUpToDate(String host) {
+        return certificates
+                .certificate(host)
+                .map(this::renewalTime)
+                .filter(now()::isBefore)
+                .isPresent();
+    }
+
+    private Instant renewalTime(IssuedCertificate certificate) {
+        return RenewalSchedule.renewalTime(
+                certificate.notBefore(),
+                certificate.notAfter(),
+                ledger.host(certificate.host()).window(),
+                certificate.chance());
+    }
+
+    /** Saves the fingerprint of the settings, and returns whether it differs from the last one, even of an earlier run. */
+    boolean replaceSettings(String fingerprint) {
+        try {
+            if (directory.read(SETTINGS).equals(Optional.of(fingerprint))) {
+                return false;
+            }
+            directory.write(SETTINGS, fingerprint);
+            return true;
+        } catch (IOException e) {
+            log.debug("cannot compare the settings with the last ones: {}", IoErrorText.text(e));
+            return false;
+        }
     }
 
     AcmeOrder.PendingKeys pendingKeys() {

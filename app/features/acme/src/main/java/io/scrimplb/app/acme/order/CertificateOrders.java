@@ -301,7 +301,7 @@ final class CertificateOrders {
     private void ask(AcmeAccount account, IssuedCertificate certificate, AcmeWorkers.BlockingTask task) {
         Optional<AcmeClient.Suggestion> answer = Optional.empty();
         try {
-            answer = context.authority().suggestion(account, certificate);
+            answer = context.authority().suggestion(account, certificate, state.now());
         } catch (AcmeException | IOException | RuntimeException e) {
             log.debug("no renewal information for {}: {}", certificate.host(), e.toString());
         }

@@ -146,13 +146,24 @@ final class CertificatePublisher {
     }
 
     private Optional<Problem> problem(String host) {
+        if (state.isUpToDate(host)) {
+            // An earlier failure no longer matters, for example after a wrong clock has been corrected.
+            return Optional.empty();
+        }
+        Instant now = state.now();
+        Instant next = state.nextAttempt(host, now);
+        Instant time = next.truncatedTo(ChronoUnit.SECONDS);
         String reason = reason(host);
-        return reason.isEmpty()
-                ? Optional.empty()
-                : Optional.of(AcmeProblem.ACME_ORDER_FAILED.about(
-                        host,
-                        arg("error", reason),
-                        arg("time", state.nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS))));
+        if (!reason.isEmpty()) {
+            return Optional.of(AcmeProblem.ACME_ORDER_FAILED.about(host, arg("error", reason), arg("time", time)));
+        }
+        if (state.hasCertificate(host) || !next.isAfter(now)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                state.ledger().isOutOfOrders(now)
+                        ? AcmeProblem.ACME_TOO_MANY_ORDERS.about(host, arg("time", time))
+                        : AcmeProblem.ACME_ORDERS_PAUSED.about(host, arg("time", time)));
     }
 
     /** Returns why a host's order has failed or has to wait, or an empty string. */

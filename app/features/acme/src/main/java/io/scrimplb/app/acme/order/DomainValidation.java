@@ -6,6 +6,7 @@ import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Optional;
 import org.shredzone.acme4j.Authorization;
 import org.shredzone.acme4j.Status;
@@ -29,6 +30,9 @@ final class DomainValidation {
     static final Duration LONGEST = Duration.ofMinutes(2);
 
     private static final String RECORD = "_acme-challenge.";
+
+    private static final String UNFINISHED =
+            "the CA has not validated the name in time; check its DNS records, and that the CA can reach this machine";
 
     private final OrderContext context;
     private final AcmeSettings settings;
@@ -187,7 +191,7 @@ final class DomainValidation {
                         () -> OrderFailure.authority("the CA does not offer " + KebabCase.of(type) + " for " + host));
     }
 
-    private static void validate(Authorization authorization, Challenge challenge)
+    private void validate(Authorization authorization, Challenge challenge)
             throws AcmeException, OrderFailure, InterruptedException {
         if (challenge.getStatus() == Status.PENDING) {
             try {
@@ -201,13 +205,30 @@ final class DomainValidation {
                 }
             }
         }
-        Status status = authorization.waitForCompletion(LONGEST);
+        Status status = context.authority()
+                .clock()
+                .await(authorization, EnumSet.complementOf(EnumSet.of(Status.PENDING)), LONGEST);
         if (status != Status.VALID) {
             challenge.fetch();
+            if (status == Status.PENDING) {
+                giveUp(authorization);
+            }
             throw OrderFailure.authority(challenge
                     .getError()
                     .map(challenge instanceof Dns01Challenge ? OrderFailure::text : OrderFailure::textOfFailedVisit)
-                    .orElse("the authorization is " + status));
+                    .orElse(status == Status.PENDING ? UNFINISHED : "the authorization is " + status));
+        }
+    }
+
+    /**
+     * Deactivates an authorization, so that the next order gets a new one (RFC 8555, 7.5.2). ZeroSSL can leave a failed
+     * one pending for a day.
+     */
+    private void giveUp(Authorization authorization) {
+        try {
+            authorization.deactivate();
+        } catch (AcmeException e) {
+            log.debug("cannot deactivate the authorization for {}: {}", host, e.getMessage());
         }
     }
 }

@@ -7,7 +7,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Handles an operator's request to renew a certificate or retry an order immediately. The request is recorded in the
+ * Handles an operator's request to renew a certificate or retry an order immediately, and a change of the settings. The request is recorded in the
  * shared {@link OrderLedger}, and the responsible load balancer then places the order. Rate limits still apply.
  * Confined to the event thread.
  */
@@ -61,6 +61,13 @@ final class EarlyRenewals {
                         ? "the certificate for " + host + " will be ordered at " + shown(next)
                                 + "; repeated orders are delayed to stay within the CA's rate limits"
                         : "the certificate for " + host + " is being ordered, which takes up to a minute");
+    }
+
+    /** Retries the failed orders soon, if the fingerprint shows that the settings have changed. */
+    void setSettings(String fingerprint) {
+        if (state.replaceSettings(fingerprint)) {
+            state.ledger().shortenPauses(state.now()).forEach(context::saveLedgerOf);
+        }
     }
 
     private static Instant earliest(IssuedCertificate certificate) {

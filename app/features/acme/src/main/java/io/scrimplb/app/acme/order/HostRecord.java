@@ -148,6 +148,10 @@ record HostRecord(
     }
 
     HostRecord withDispute(Dispute changed, Instant now) {
+        return withDispute(Optional.of(changed), now);
+    }
+
+    private HostRecord withDispute(Optional<Dispute> changed, Instant now) {
         return new HostRecord(
                 nextUpdate(now),
                 failures,
@@ -158,7 +162,7 @@ record HostRecord(
                 reason,
                 order,
                 window,
-                Optional.of(changed),
+                changed,
                 duplicates);
     }
 
@@ -235,6 +239,13 @@ record HostRecord(
      * @param backoff the new backoff, measured from this record's last update
      */
     HostRecord requested(Duration backoff, Instant now) {
+        return withShorterPause(backoff, now)
+                .suggested(RenewalSchedule.Window.requested(now), now)
+                .withDispute(dispute.map(Dispute::requested), now);
+    }
+
+    /** Returns a copy whose pause ends {@code backoff} after the last update, unless the CA has imposed a later time. */
+    HostRecord withShorterPause(Duration backoff, Instant now) {
         Instant earliest = updated.plus(backoff).isAfter(now) ? updated.plus(backoff) : now;
         Instant shorter = earliest.isBefore(notBefore) ? earliest : notBefore;
         return new HostRecord(
@@ -246,8 +257,8 @@ record HostRecord(
                 limitedUntil,
                 reason,
                 order,
-                Optional.of(RenewalSchedule.Window.requested(now)),
-                dispute.map(Dispute::requested),
+                window,
+                dispute,
                 duplicates);
     }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.Problem;
@@ -20,8 +21,11 @@ import org.shredzone.acme4j.exception.AcmeServerException;
  * Failures are expected, so the exception has no stack trace. Immutable.
  */
 final class OrderFailure extends Exception {
-    /** Maximum length of a reason, because messages from the CA can be arbitrarily long. */
-    static final int MAX_REASON_CHARACTERS = 400;
+    /**
+     * Maximum length of a reason, because messages from the CA can be arbitrarily long. Let's Encrypt's message about a
+     * paused host, with its link, has up to 1,000 characters, and may follow the result of our own check.
+     */
+    static final int MAX_REASON_CHARACTERS = 2_000;
 
     private static final long serialVersionUID = 1;
 
@@ -30,6 +34,8 @@ final class OrderFailure extends Exception {
 
     private static final String INTERNAL_ERROR = "serverInternal";
     private static final String REJECTED_NAME = "rejectedIdentifier";
+    private static final String INVALID_CONTACT = "invalidContact";
+    private static final String UNSUPPORTED_CONTACT = "unsupportedContact";
     private static final String NO_ACCOUNT = "accountDoesNotExist";
 
     /**
@@ -37,6 +43,12 @@ final class OrderFailure extends Exception {
      * proxy in front of the CA may send such a response.
      */
     private static final Pattern UNAVAILABLE = Pattern.compile("HTTP (429|5[0-9]{2})");
+
+    /** The path of the page on which Let's Encrypt lets an operator unpause an account. */
+    private static final String UNPAUSE_PAGE = "/unpause?";
+
+    /** Matches a link at the end of a message. */
+    private static final Pattern FINAL_LINK = Pattern.compile("(?<=\\s)https://\\S+[\\w/=-]$");
 
     enum Kind {
         /**
@@ -83,19 +95,42 @@ final class OrderFailure extends Exception {
         return new OrderFailure(Kind.AUTHORITY, excerpt(reason), null, false, false);
     }
 
-    /** Converts an acme4j or network exception. */
+    /**
+     * Converts the CA's refusal to create an account, which pauses all orders. Unless the CA is limiting or failing, the
+     * cause is in our settings, and the attempt counts toward no limit.
+     */
+    static OrderFailure ofAccount(AcmeServerException refusal, Instant now) {
+        OrderFailure failure = of(refusal, now);
+        return failure.forAllHosts
+                ? failure.resumable(true)
+                : local(failure.reason).forAllHosts();
+    }
+
+    /**
+     * Converts an acme4j or network exception.
+     *
+     * @param now the CA's time; see {@link #withTimes}
+     */
     static OrderFailure of(Exception fault, Instant now) {
         if (fault instanceof AcmeLazyLoadingException lazy && lazy.getCause() instanceof AcmeException cause) {
             return of(cause, now);
         }
         if (fault instanceof AcmeRateLimitedException limited) {
-            return authority(text(limited.getProblem()))
+            String text = text(limited.getProblem());
+            if (text.contains(UNPAUSE_PAGE)) {
+                // This limit concerns only one host, and ends when the operator opens the link, not at a certain time.
+                return authority(text);
+            }
+            return authority(text)
                     .notBefore(limited.getRetryAfter().orElse(now.plus(RATE_LIMITED)))
                     .forAllHosts();
         }
         if (fault instanceof AcmeServerException refused) {
-            String meaning =
-                    isOf(refused, REJECTED_NAME) ? "the CA does not accept this name, so check the spelling; " : "";
+            String meaning = switch (typeOf(refused.getProblem())) {
+                case REJECTED_NAME -> "the CA does not accept this name, so check the spelling; ";
+                case INVALID_CONTACT, UNSUPPORTED_CONTACT -> "set acme.email to an address that the CA accepts; ";
+                default -> "";
+            };
             OrderFailure failure = authority(meaning + text(refused.getProblem()));
             // After a serverInternal error (RFC 8555, 6.7), pause the orders for all hosts, because the CA may be
             // overloaded.
@@ -113,6 +148,11 @@ final class OrderFailure extends Exception {
     /** Returns a copy of this failure that forbids a retry before {@code time}. */
     OrderFailure notBefore(Instant time) {
         return new OrderFailure(kind, reason, time, forAllHosts, resumable);
+    }
+
+    /** Returns a copy whose time is converted, from the CA's clock to ours. */
+    OrderFailure withTimes(UnaryOperator<Instant> conversion) {
+        return notBefore == null ? this : notBefore(conversion.apply(notBefore));
     }
 
     /** Returns a copy of this failure that pauses all certificate orders. Use it when the CA is down. */
@@ -158,6 +198,10 @@ final class OrderFailure extends Exception {
         return isOf(fault, NO_ACCOUNT);
     }
 
+    static boolean contactRefused(Exception fault) {
+        return isOf(fault, INVALID_CONTACT) || isOf(fault, UNSUPPORTED_CONTACT);
+    }
+
     /**
      * Returns whether to retry a rejected renewal as a new order.
      *
@@ -178,11 +222,18 @@ final class OrderFailure extends Exception {
     static String text(Problem problem) {
         StringBuilder text = new StringBuilder("the CA says ")
                 .append(typeOf(problem))
-                .append(problem.getDetail().map(detail -> ": " + detail).orElse(""));
+                .append(problem.getDetail()
+                        .map(detail -> ": " + withClosedLink(detail))
+                        .orElse(""));
         for (Problem part : problem.getSubProblems()) {
             text.append("; ").append(part.getDetail().orElse(part.getType().toString()));
         }
         return text.toString();
+    }
+
+    /** Puts a final link in angle brackets, so that the punctuation that follows it is not copied with it. */
+    private static String withClosedLink(String detail) {
+        return FINAL_LINK.matcher(excerpt(detail)).replaceFirst("<$0>");
     }
 
     /** Like {@link #text}, but first says in plain words why the CA could not reach us at a name (RFC 8555, 6.7). */

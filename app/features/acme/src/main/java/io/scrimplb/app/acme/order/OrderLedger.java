@@ -193,6 +193,9 @@ final class OrderLedger {
     private final TreeSet<Instant> wasted = new TreeSet<>();
     private AllHosts all = AllHosts.NONE;
 
+    /** The end of a pause for all hosts that no longer holds. It stays in {@link #all}, or peers would send it again. */
+    private Instant liftedPause = Instant.EPOCH;
+
     /** Clamps a failure count to the valid range, since it may come from a file or a peer. */
     static int clampCount(int count) {
         return Math.max(0, Math.min(MAX_COUNT, count));
@@ -247,7 +250,13 @@ final class OrderLedger {
      * wrong clock, and is treated as no pause.
      */
     private Instant pauseForAll(Instant now) {
-        return all.notBefore().isAfter(now.plus(LONGEST_PAUSE_FOR_ALL)) ? Instant.EPOCH : all.notBefore();
+        Instant end = all.notBefore();
+        return end.equals(liftedPause) || end.isAfter(now.plus(LONGEST_PAUSE_FOR_ALL)) ? Instant.EPOCH : end;
+    }
+
+    /** Returns whether a host without a certificate has to wait, because too many orders were placed recently. */
+    boolean isOutOfOrders(Instant now) {
+        return nextOrder(MAX_ORDERS - RESERVED_FOR_RENEWALS, now).isAfter(now);
     }
 
     private Instant nextOrder(int maxOrders, Instant now) {
@@ -388,6 +397,21 @@ final class OrderLedger {
      */
     void requested(String host, Instant now) {
         hosts.put(host, host(host).requested(REQUESTED_PAUSE, now));
+    }
+
+    /**
+     * Shortens the pauses after failures, because other settings may have removed their cause. The CA's limits still apply.
+     *
+     * @return the hosts whose records have changed
+     */
+    List<String> shortenPauses(Instant now) {
+        if (all.refusals() == 0) {
+            liftedPause = all.notBefore();
+        }
+        List<String> failed =
+                hosts.keySet().stream().filter(host -> host(host).streak() > 0).toList();
+        failed.forEach(host -> hosts.put(host, host(host).withShorterPause(REQUESTED_PAUSE, now)));
+        return failed;
     }
 
     /**

@@ -28,7 +28,15 @@ class AcmeConfigTest {
     Path directory;
 
     @Test
-    void needsOnlyAnEmailAddressAndTheAgreement() throws Exception {
+    void needsOnlyTheAgreement() throws Exception {
+        LoadBalancerConfig config = config("\"agree-to-terms\": true");
+
+        assertThat(config.tls().ordersCertificates()).isTrue();
+        assertThat(config.tls().ordering().email()).isEmpty();
+    }
+
+    @Test
+    void takesAnEmailAddressAndDefaultsToLetsEncrypt() throws Exception {
         LoadBalancerConfig config = config("\"email\": \"me@example.com\", \"agree-to-terms\": true");
 
         AcmeConfig acme = AcmeConfig.of(config);
@@ -95,11 +103,10 @@ class AcmeConfigTest {
     }
 
     @Test
-    void refusesAMissingAgreementOrEmailAddress() {
+    void refusesAMissingAgreementOrAnInvalidEmailAddress() {
         assertThat(problem("\"email\": \"me@example.com\"")).contains("agree-to-terms");
         assertThat(problem("\"email\": \"me@example.com\", \"agree-to-terms\": false"))
                 .contains("read and accept the CA's terms");
-        assertThat(problem("\"agree-to-terms\": true")).contains("email");
         assertThat(problem("\"email\": \"nobody\", \"agree-to-terms\": true")).contains("not a valid e-mail address");
     }
 

@@ -17,7 +17,8 @@ class Acme4jHttpClientTest {
     @Test
     void anIncompleteBodyFailsInTimeEvenIfReadAsAStream() throws Exception {
         try (SilentAuthority authority = new SilentAuthority()) {
-            HttpClient client = new Acme4jHttpClient(HttpClient.newHttpClient(), Duration.ofMillis(300));
+            HttpClient client =
+                    new Acme4jHttpClient(HttpClient.newHttpClient(), Duration.ofMillis(300), new AuthorityClock());
 
             assertThatThrownBy(() -> client.send(request(authority), STREAM))
                     .isInstanceOf(HttpTimeoutException.class)
@@ -28,7 +29,7 @@ class Acme4jHttpClientTest {
     @Test
     void anInterruptEndsTheRequestAndStaysSet() throws Exception {
         try (SilentAuthority authority = new SilentAuthority()) {
-            HttpClient client = new Acme4jHttpClient(HttpClient.newHttpClient(), NEVER);
+            HttpClient client = new Acme4jHttpClient(HttpClient.newHttpClient(), NEVER, new AuthorityClock());
 
             Thread.currentThread().interrupt();
 

@@ -44,7 +44,7 @@ class AcmeServiceTest {
     @BeforeEach
     void start(@TempDir Path directory) {
         AcmeSettings settings = new AcmeSettings(
-                "me@example.com",
+                Optional.empty(),
                 URI.create("https://authority.invalid/directory"),
                 Optional.empty(),
                 true,

@@ -162,7 +162,7 @@ class CertificateOrdersTest {
 
     private CertificateOrders orders(AcmeConfig.Challenge challenge, URI authority, String... hosts) {
         AcmeSettings settings = new AcmeSettings(
-                "me@example.com",
+                Optional.empty(),
                 authority,
                 Optional.empty(),
                 false,

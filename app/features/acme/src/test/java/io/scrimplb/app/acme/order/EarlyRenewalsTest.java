@@ -43,7 +43,7 @@ class EarlyRenewalsTest {
     void create() {
         InstantSource source = () -> now;
         AcmeSettings settings = new AcmeSettings(
-                "me@example.com",
+                Optional.empty(),
                 URI.create("https://authority.example/"),
                 Optional.empty(),
                 false,

@@ -71,7 +71,7 @@ class OrderContextTest {
 
     private OrderContext context(AcmeState state, CertificateSharing sharing) {
         AcmeSettings settings = new AcmeSettings(
-                "me@example.com",
+                Optional.empty(),
                 URI.create("https://authority.invalid"),
                 Optional.empty(),
                 true,

@@ -47,11 +47,15 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
 
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
-    final SimulatedAuthority authority = new SimulatedAuthority(() -> now);
+    /** How far the clock of the load balancer is ahead of the CA's. */
+    private volatile Duration clockAhead = Duration.ZERO;
+
+    final SimulatedAuthority authority = new SimulatedAuthority(() -> now.minus(this.clockAhead));
 
     /** These settings apply from the next start. */
     AcmeConfig.Challenge challenge = AcmeConfig.Challenge.AUTO;
 
+    String email = "me@example.test";
     Optional<DnsSolver> dns = Optional.empty();
     Set<InetAddress> ownAddresses = Set.of(ip(OWN), ip("2001:db8::1"));
     Path directory;
@@ -79,7 +83,7 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
     /** Starts the load balancer from its disk. One that was running has crashed. */
     void start() {
         AcmeSettings settings = new AcmeSettings(
-                "me@example.com",
+                Optional.of(email),
                 authority.directory(),
                 Optional.empty(),
                 false,
@@ -104,8 +108,10 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
         publisher = new CertificatePublisher(registry, state, settings);
         // Each client has threads of its own.
         client = client == null ? new AcmeClient(settings, NEVER) : client;
+        client.setContact(settings.email());
         var context = new OrderContext(settings, client, this, state, sharing, publisher, workers);
         renewals = new EarlyRenewals(state, context);
+        renewals.setSettings(email + challenge);
         orders = new CertificateOrders(context, state, sharing, publisher, workers, new AcmeMetrics(new Metrics()));
     }
 
@@ -128,6 +134,12 @@ final class SimulatedOrders implements HostProbe, AutoCloseable {
     /** Lets time pass in which the load balancer does nothing. */
     void skip(Duration time) {
         now = now.plus(time);
+    }
+
+    /** Sets the load balancer's clock so that it is ahead of the CA's by this time. */
+    void setClockAhead(Duration time) {
+        now = now.minus(clockAhead).plus(time);
+        clockAhead = time;
     }
 
     void runDueOrders() {

@@ -211,6 +211,7 @@ class WantedCertificatesTest {
     })
     void customRootsDoNotMakeAnAuthorityPrivate(String host, Boolean declared, boolean expected) {
         var acme = new AcmeConfig(
+                true,
                 Optional.empty(),
                 Optional.of(URI.create("https://" + host + "/directory")),
                 Optional.of(new PemTypes.Authorities(Path.of("roots.pem"), "")),

@@ -77,8 +77,7 @@ class UploadWarningsTest {
     }
 
     private UploadWarnings warnings(boolean acme, ApplicationStatus... sites) {
-        var ordering =
-                new TlsConfig.Ordering(acme ? Optional.of("me@example.com") : Optional.empty(), Optional.empty());
+        var ordering = new TlsConfig.Ordering(acme, Optional.empty(), Optional.empty());
         var tls = new TlsConfig(
                 List.of(),
                 false,

@@ -326,13 +326,14 @@ public final class Places {
         return endpoint.hasPort() && (host == null || drafts.hosts().isLocal(host));
     }
 
-    /** Returns an edit that also turns on automatic certificates, which accepts the terms of the certificate authority. */
+    /** Returns an edit that also turns on automatic certificates, which accepts the terms of the certificate authority. The email may be empty. */
     public ChangeSet withAutomaticCertificates(ChangeSet edit, String email) {
         Configuration seen = documents().store().current();
         var key = new DocumentKey(DocumentSchema.DEFAULTS, SharedConfigReader.ACME);
-        ObjectNode acme = DocumentContent.read(seen.content(key).orElse("{}"))
-                .put("email", email)
-                .put("agree-to-terms", true);
+        ObjectNode acme = DocumentContent.read(seen.content(key).orElse("{}")).put("agree-to-terms", true);
+        if (!email.isEmpty()) {
+            acme.put("email", email);
+        }
         List<DocumentEdit> all = new ArrayList<>(edit.documents());
         all.add(documents().plan(seen, key, acme, Consent.NONE));
         return new ChangeSet(edit.subject(), edit.files(), all, edit.scrutiny());

@@ -47,8 +47,8 @@ public final class CertsCommand {
     private void print(List<CertificateEntry> certificates) {
         if (certificates.isEmpty()) {
             context.out()
-                    .println("There are no certificates. To get them, "
-                            + Installation.CURRENT.flagAdvice("--acme EMAIL") + ".");
+                    .println("There are no certificates. To get them, " + Installation.CURRENT.flagAdvice("--acme")
+                            + ".");
             return;
         }
         TextTable table = new TextTable("HOSTS", "SOURCE", "EXPIRES", "STATE");

@@ -130,7 +130,7 @@ export function missing(values, start, wantsHttps) {
         (needsTarget(values, start) || values.machine !== start.values.machine) &&
         (values.place === 'address' ? 'its address' : 'its port'),
     takesWholePort(values) && start.place !== 'elsewhere' && !values.listenPort && 'the public port',
-    wantsHttps && !/.@./.test(values.email) && 'your email address',
+    wantsHttps && !/^$|.@./.test(values.email) && 'a valid email address',
     speaksHttp(values) &&
       values.login === 'password' &&
       values.users.some(user => !user.name || !(user.password || user.hash)) &&

@@ -305,7 +305,7 @@ export function FixedRoute({ application, ...props }) {
 
 /** @param {SectionProps} props */
 export function Https({ values, field }) {
-  const email = html`<${Field} label="Your email address" type="email" required ...${field('email')} />`;
+  const email = html`<${Field} label="Your email address (optional)" type="email" ...${field('email')} />`;
   return html`
     <fieldset><legend>HTTPS</legend>
       <div class="row">

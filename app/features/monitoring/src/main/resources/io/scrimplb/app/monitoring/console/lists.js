@@ -64,7 +64,7 @@ function turnOnHttps(title) {
       The domains have to point to it, and ports 80 and 443 have to be open.`,
     initial: { email: '' },
     fields: field => html`
-      <${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`,
+      <${Field} label="Your email address (optional)" type="email" hint=${html`<${Terms} />`} ...${field('email')} />`,
     action: title,
     step: ({ email }) => ({ ...acmeStep(email), comment: 'turned on', done: 'Automatic certificates are on' }),
   });

@@ -55,7 +55,7 @@ export function addWildcard(isHttpsOn, domain = '') {
       ${accountFields(field)}
       ${
         !isHttpsOn &&
-        html`<${Field} label="Your email address" type="email" required ...${field('email')}
+        html`<${Field} label="Your email address (optional)" type="email" ...${field('email')}
         hint=${html`This turns on HTTPS for all applications. <${Terms} />`} />`
       }`,
     action: 'Get the certificate',

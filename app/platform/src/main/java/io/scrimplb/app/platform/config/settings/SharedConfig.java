@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  *     restarts
  * @param staticBackends the endpoints of the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
- * @param acmeEmail the contact address, if an operator has enabled automatic certificates
+ * @param acme present if an operator has enabled automatic certificates
  * @param stamps see {@link #stampMillis}
  * @param store where the documents come from
  */
@@ -29,7 +29,7 @@ public record SharedConfig(
         Map<String, ApplicationOverride> applications,
         Map<String, AdminState> members,
         List<Application> staticBackends,
-        Optional<String> acmeEmail,
+        Optional<Acme> acme,
         Map<String, Long> stamps,
         Store store) {
     public static final SharedConfig EMPTY = new SharedConfig(
@@ -42,6 +42,9 @@ public record SharedConfig(
         staticBackends = List.copyOf(staticBackends);
     }
 
+    /** @param email the contact address for the CA, if any */
+    public record Acme(Optional<String> email) {}
+
     /** The kinds of stores. They exchange no documents with each other. */
     public enum Store {
         EMBEDDED,
@@ -51,7 +54,7 @@ public record SharedConfig(
     }
 
     public SharedConfig withStore(Store other) {
-        return new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, stamps, other);
+        return new SharedConfig(defaults, applications, members, staticBackends, acme, stamps, other);
     }
 
     /**

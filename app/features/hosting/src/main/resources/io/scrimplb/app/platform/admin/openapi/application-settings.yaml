@@ -59,7 +59,7 @@ paths:
                 other-machine: {type: boolean, description: "Saves only the settings of a new application, because another machine is about to define it"}
                 take-over: {type: boolean, description: Lets a shared redirect take routes from a running application}
                 verify: {type: boolean, description: "Takes the change back unless the application is served. A change of a file always does"}
-                acme-email: {type: string, description: "Also turns on automatic certificates, and accepts the terms of the certificate authority"}
+                acme-email: {type: string, description: "Also turns on automatic certificates, and accepts the terms of the certificate authority. Empty for no contact address"}
             example: {target: "8082,example.com/wiki", settings: {compress: true}}
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
