@@ -12,18 +12,15 @@ import io.scrimplb.app.acme.wildcard.Wildcards;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
-import io.scrimplb.app.platform.dnsprovider.TxtStore;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
-import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.Sha256;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Obtains and renews certificates automatically through ACME, or from the built-in CA for local names, and keeps uploaded ones. */
@@ -44,14 +41,15 @@ public final class AcmeModule implements FeatureModule {
         var wildcards = new Wildcards(balancer);
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
-                () -> Stream.concat(
-                                AcmeConfig.of(balancer.config().acmeSettings()).wildcards().stream(),
-                                wildcards.names().stream())
-                        .toList(),
+                wildcards::names,
                 () -> fingerprint(balancer, wildcards),
                 tls -> new AcmeService(
                         AcmeSettings.of(
-                                settingsForOrders(balancer), tls, () -> challenges(balancer), wildcards::providerOf),
+                                settingsForOrders(balancer),
+                                tls,
+                                wildcards::challenges,
+                                wildcards::providerOf,
+                                wildcards::isDelegated),
                         balancer.certificates(),
                         balancer.metrics(),
                         balancer.peers(),
@@ -92,16 +90,9 @@ public final class AcmeModule implements FeatureModule {
         List<Object> settings = List.of(
                 AcmeConfig.of(balancer.config().acmeSettings()),
                 balancer.config().tls().ordering().email(),
+                wildcards.names().stream().filter(wildcards::isDelegated).toList(),
                 wildcards.names().stream().map(wildcards::providerOf).toList());
         return Sha256.hex(Json.text(settings)).substring(0, 8);
-    }
-
-    private static TxtStore challenges(BalancerCore balancer) {
-        return balancer.find(OwnNameServers.class)
-                .orElseThrow(() -> new IllegalStateException(
-                        "this build has no name server, so the 'built-in' DNS provider is not available; choose"
-                                + " another provider in acme.dns"))
-                .challenges();
     }
 
     @Override

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts the {@link DnsService} on demand, to avoid loading its classes unnecessarily. The service starts if this load
- * balancer publishes DNS records, or when a DNS heartbeat arrives from a peer. Thread-safe.
+ * balancer publishes DNS records or answers challenges, or when a DNS heartbeat arrives from a peer. Thread-safe.
  */
 public final class DnsFeature implements Feature, OwnNameServers {
     private static final Logger log = LoggerFactory.getLogger(DnsFeature.class);
@@ -48,6 +48,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private @Nullable LateAddresses lateAddresses;
     private boolean running;
     private volatile @Nullable DnsService service;
+    private List<InetAddress> challengeAddresses = List.of();
     private volatile long cachedUntilNanos = System.nanoTime();
 
     /**
@@ -84,6 +85,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     @Override
     public synchronized void start() throws StartException {
         running = true;
+        answerChallengesAt(challengeAddresses);
         if (!dns.publishesRecords()) {
             return;
         }
@@ -150,6 +152,17 @@ public final class DnsFeature implements Feature, OwnNameServers {
     public TxtStore challenges() {
         activate();
         return Objects.requireNonNull(service).challenges();
+    }
+
+    @Override
+    public synchronized void answerChallengesAt(List<InetAddress> listenAddresses) {
+        challengeAddresses = listenAddresses;
+        if (!listenAddresses.isEmpty()) {
+            activate();
+        }
+        if (service != null) {
+            service.answerChallengesAt(listenAddresses);
+        }
     }
 
     /**

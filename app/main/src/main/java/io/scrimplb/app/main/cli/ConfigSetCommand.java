@@ -89,7 +89,10 @@ final class ConfigSetCommand {
                             + " backend'");
         }
         if (flags.acme().isPresent() && request.role().orElseThrow() == Role.BACKEND) {
-            throw new CommandFailure(ExitCode.USAGE, "--acme applies only to a load balancer");
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    (flags.acme().get().contact().isPresent() ? "--acme" : "--wildcard")
+                            + " applies only to a load balancer");
         }
     }
 }

@@ -22,6 +22,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -246,6 +247,50 @@ class DnsChallengeIT {
                     () -> dig.ask("+short", "_acme-challenge.lb.test", "TXT", "_acme-challenge.shop.test", "TXT")
                             .isEmpty());
         }
+    }
+
+    @Test
+    void aDelegatedWildcardNeedsNoTokenAndLeavesPort53OfAnotherAddressToAResolver() throws Exception {
+        assumeModules(FLEET);
+        if (!System.getProperty("user.name").equals("root")) {
+            Prerequisite.missing("this test needs root for port 53");
+        }
+        // Stands in for a resolver that follows the NS record.
+        int resolver = Ports.any();
+        startResolver("127.0.0.1", resolver, "--server=/_acme-challenge.example.com/127.0.53.7");
+        startResolver("127.0.53.8", 53, "--address=/other.test/127.0.53.3");
+        Pebble pebble = startAuthority(resolver);
+
+        Admin admin = start("""
+                "listen-address": "127.0.53.7", "https-redirect-port": "off",
+                "acme": {"agree-to-terms": true, "directory": "%s", "ca": "%s", "delegated-wildcards": ["*.example.com"],
+                         "dns": {"provider": "built-in", "resolvers": "127.0.0.1:%d"}}
+                """.formatted(pebble.directoryUrl(), pebble.roots(), resolver));
+
+        awaitCertificates(admin, "*.example.com");
+        assertThat(admin.get("/api/v1/wildcards/*.example.com/delegation").body())
+                .contains("works", "_acme-challenge.example.com. NS ns.example.com.");
+        assertThat(new Dig(List.of(), "127.0.53.8", 53).addresses("other.test", "A"))
+                .containsExactly("127.0.53.3");
+    }
+
+    private void startResolver(String address, int port, String rule) throws IOException {
+        Dig dig = new Dig(List.of(), address, port);
+        rig.installed(
+                "dnsmasq",
+                "dnsmasq-base",
+                directory,
+                Map.of(),
+                "--no-daemon",
+                "--conf-file=/dev/null",
+                "--no-resolv",
+                "--cache-size=0",
+                "--listen-address=" + address,
+                "--bind-interfaces",
+                "--port=" + port,
+                "--address=/ready.test/127.0.53.2",
+                rule);
+        dig.await("ready.test", "127.0.53.2");
     }
 
     private static String problem(Admin admin, String host) throws IOException {

@@ -149,6 +149,17 @@ class ConfigSetCommandTest {
     }
 
     @Test
+    void wildcardsAreAddedWithOrWithoutTheirStar() throws IOException {
+        write("scrimp.json", "{}");
+
+        assertThat(run("config set lb --acme --wildcard Example.com")).isZero();
+        assertThat(run("config set lb --wildcard *.example.org")).isZero();
+        assertThat(run("config set lb --wildcard com")).isEqualTo(2);
+
+        assertThat(file).content().containsSubsequence("delegated-wildcards", "*.example.com", "*.example.org");
+    }
+
+    @Test
     void httpsNeedsNoEmailAddress() throws IOException {
         write("scrimp.json", "{}");
 

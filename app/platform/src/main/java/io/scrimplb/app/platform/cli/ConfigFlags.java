@@ -31,6 +31,7 @@ public final class ConfigFlags {
     private Supplier<Optional<String>> tunnel = Optional::empty;
     private Supplier<Optional<String>> docker = Optional::empty;
     private Supplier<Optional<String>> acme = Optional::empty;
+    private Supplier<List<String>> wildcards = List::of;
     private BooleanSupplier noDocker = () -> false;
 
     /** Adds {@code --config} to a command. */
@@ -58,7 +59,7 @@ public final class ConfigFlags {
         return this;
     }
 
-    /** Adds {@code --acme}. */
+    /** Adds {@code --acme} and {@code --wildcard}. */
     public ConfigFlags withAcme() {
         acme = optionWithFallback(
                 "--acme",
@@ -67,6 +68,12 @@ public final class ConfigFlags {
                 Overrides::parseAcme,
                 "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
                         + " this flag, you accept the CA's terms of service. Let's Encrypt needs no EMAIL");
+        wildcards = CommandSpecs.repeatable(
+                command,
+                "DOMAIN",
+                "With --acme, gets a certificate for *.DOMAIN through one NS record at any DNS provider. Uses port 53. Repeatable",
+                Overrides::parseWildcard,
+                "--wildcard");
         return this;
     }
 
@@ -147,8 +154,14 @@ public final class ConfigFlags {
     /** Returns a request to load the configuration specified by the flags. */
     public LoadRequest request(Optional<Role> role) {
         var overrides = new Overrides(
-                join.get(), applications.get(), adminAddress.get(), tunnel.get(), dockerValue(), acme.get(), false);
+                join.get(), applications.get(), adminAddress.get(), tunnel.get(), dockerValue(), acmeValue(), false);
         return new LoadRequest(file(), role, overrides);
+    }
+
+    private Optional<Overrides.Acme> acmeValue() {
+        return hasAcme() || !wildcards.get().isEmpty()
+                ? Optional.of(new Overrides.Acme(acme.get(), wildcards.get()))
+                : Optional.empty();
     }
 
     private Optional<String> dockerValue() {

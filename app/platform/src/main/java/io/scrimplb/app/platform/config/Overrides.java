@@ -26,7 +26,7 @@ import java.util.Optional;
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
- * @param acme present if the user accepts the CA's terms: the contact email, or an empty string for none
+ * @param acme empty without {@code --acme} and {@code --wildcard}
  * @param onlyOrchestrator whether to run only as an orchestrator, without serving clients
  */
 public record Overrides(
@@ -35,8 +35,16 @@ public record Overrides(
         Optional<String> adminAddress,
         Optional<String> tunnel,
         Optional<String> docker,
-        Optional<String> acme,
+        Optional<Acme> acme,
         boolean onlyOrchestrator) {
+    /**
+     * The flags for automatic certificates.
+     *
+     * @param contact present if the user accepts the CA's terms: the contact email, or an empty string for none
+     * @param wildcards those whose challenges are delegated to this load balancer
+     */
+    public record Acme(Optional<String> contact, List<String> wildcards) {}
+
     /** No flags. */
     public static final Overrides NONE = new Overrides(
             List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false);
@@ -70,6 +78,15 @@ public record Overrides(
                     "expected your e-mail address or no value, not " + QuotedText.quote(text));
         }
         return text;
+    }
+
+    /**
+     * Parses the value of {@code --wildcard}. The star may be left out, because a shell would expand it.
+     *
+     * @throws IllegalArgumentException with a one-line message if the value is invalid
+     */
+    public static String parseWildcard(String text) {
+        return NetworkTypes.WILDCARD.parseFlag(text.startsWith("*") ? text : "*." + text);
     }
 
     /**

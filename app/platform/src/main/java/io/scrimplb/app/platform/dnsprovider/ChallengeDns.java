@@ -5,7 +5,6 @@ import io.scrimplb.app.platform.dnsprovider.DnsLookups.Answer;
 import io.scrimplb.app.platform.dnsprovider.DnsLookups.NameServers;
 import io.scrimplb.app.platform.dnsprovider.TxtStore.Hosting;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -84,13 +83,11 @@ public final class ChallengeDns {
      */
     public static ChallengeDns of(Settings config, Supplier<TxtStore> ownServers) {
         Optional<TxtStore> provider = config.provider().map(ProviderStore::open);
-        Supplier<List<HostPort>> resolvers = () ->
-                config.resolvers().isEmpty() ? DnsLookups.resolversIn(Path.of("/etc/resolv.conf")) : config.resolvers();
         return new ChallengeDns(
                 () -> provider.orElseGet(ownServers),
                 provider.isEmpty(),
                 config.zone(),
-                new DnsLookups(resolvers, DnsClient::ask),
+                DnsLookups.at(config.resolvers()),
                 new Time() {});
     }
 
@@ -180,7 +177,7 @@ public final class ChallengeDns {
         // The provider may also have a deeper zone that was never delegated, so a public zone comes first.
         Set<String> candidates = new LinkedHashSet<>();
         resolved.filter(zone -> lookups.nameServers(zone).isPublic()).ifPresent(candidates::add);
-        candidates.addAll(suffixes(name));
+        candidates.addAll(DnsLookups.suffixes(name));
         boolean isDenied = true;
         try {
             for (String zone : candidates) {
@@ -206,21 +203,12 @@ public final class ChallengeDns {
 
     /** Returns the nearest zone that the resolvers know. A top-level domain only shows that they hide the zone. */
     private Optional<String> zoneAtResolvers(String name, long start) throws IOException {
-        for (String zone : suffixes(name)) {
+        for (String zone : DnsLookups.suffixes(name)) {
             if (zone.contains(".") && !hasPassed(LOOKUP_LIMIT, start) && lookups.isZone(zone)) {
                 return Optional.of(zone);
             }
         }
         return Optional.empty();
-    }
-
-    /** Returns a name and all domains above it, the longest first. */
-    private static List<String> suffixes(String name) {
-        List<String> suffixes = new ArrayList<>(List.of(name));
-        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
-            suffixes.add(name.substring(dot + 1));
-        }
-        return suffixes;
     }
 
     /** Creates the record. Changes are serialized, because a provider may lock the zone during a change. */

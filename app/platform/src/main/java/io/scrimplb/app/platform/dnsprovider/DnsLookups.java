@@ -10,11 +10,13 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.xbill.DNS.CNAMERecord;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
@@ -60,6 +62,21 @@ final class DnsLookups {
     DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
         this.resolvers = resolvers;
         this.transport = transport;
+    }
+
+    /** @param resolvers empty for the system resolvers */
+    static DnsLookups at(List<HostPort> resolvers) {
+        return new DnsLookups(
+                () -> resolvers.isEmpty() ? resolversIn(Path.of("/etc/resolv.conf")) : resolvers, DnsClient::ask);
+    }
+
+    /** Returns a name and all domains above it, the longest first. */
+    static List<String> suffixes(String name) {
+        List<String> suffixes = new ArrayList<>(List.of(name));
+        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+            suffixes.add(name.substring(dot + 1));
+        }
+        return suffixes;
     }
 
     /**
@@ -120,6 +137,52 @@ final class DnsLookups {
         }
     }
 
+    /**
+     * Returns the servers to which the zone above a name delegates it, according to that zone's own name servers.
+     * Returns empty if they cannot be asked.
+     */
+    Optional<List<HostPort>> delegation(String name) {
+        return suffixes(name).stream()
+                .skip(1)
+                .filter(zone -> zone.contains("."))
+                .map(this::nameServers)
+                .filter(found -> !found.servers().isEmpty())
+                .findFirst()
+                .filter(NameServers::isPublic)
+                .flatMap(zone -> addressOf(zone.servers().get(0).host()))
+                .flatMap(server -> delegationAt(server, name));
+    }
+
+    private Optional<List<HostPort>> delegationAt(InetAddress server, String name) {
+        try {
+            Message response = askWithoutRecursion(new InetSocketAddress(server, DNS_PORT), name, Type.NS);
+            List<HostPort> targets = Stream.of(Section.ANSWER, Section.AUTHORITY)
+                    .flatMap(section -> response.getSection(section).stream())
+                    .filter(record -> record.getType() == Type.NS
+                            && text(record.getName()).equals(name))
+                    .map(record -> nameServer(text(((NSRecord) record).getTarget())))
+                    .toList();
+            boolean isCertain = !targets.isEmpty()
+                    || (isAnswer(response) && response.getHeader().getFlag(Flags.AA));
+            return isCertain ? Optional.of(targets) : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Message askWithoutRecursion(InetSocketAddress server, String name, int type) throws IOException {
+        Message query = query(name, type);
+        query.getHeader().unsetFlag(Flags.RD);
+        return transport.ask(server, query);
+    }
+
+    /** Returns an address of a host, preferably of IPv4. */
+    Optional<InetAddress> addressOf(String host) {
+        return addresses(host, Type.A).stream()
+                .findFirst()
+                .or(() -> addresses(host, Type.AAAA).stream().findFirst());
+    }
+
     /** Returns the DNS port of a host, whose name may end with a dot. */
     static HostPort nameServer(String host) {
         return new HostPort(host.replaceFirst("\\.$", ""), DNS_PORT);
@@ -130,9 +193,8 @@ final class DnsLookups {
         for (int type : new int[] {Type.A, Type.AAAA}) {
             for (InetAddress address : addresses(server.host(), type)) {
                 try {
-                    Message query = query(record.name(), Type.TXT);
-                    query.getHeader().unsetFlag(Flags.RD);
-                    Message response = transport.ask(new InetSocketAddress(address, server.port()), query);
+                    Message response =
+                            askWithoutRecursion(new InetSocketAddress(address, server.port()), record.name(), Type.TXT);
                     if (isAnswer(response) && response.getHeader().getFlag(Flags.AA)) {
                         return contains(response, record) ? Answer.PRESENT : Answer.ABSENT;
                     }

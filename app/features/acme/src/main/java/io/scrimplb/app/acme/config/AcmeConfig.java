@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.config;
 
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.platform.config.TlsConfig;
@@ -26,6 +27,7 @@ import java.util.Optional;
  * @param externalAccount the credentials for a CA that requires external account binding
  * @param profile the certificate profile to order; empty for the CA's default
  * @param wildcards the wildcard certificates to order in place of the hosts that they cover
+ * @param delegatedWildcards further wildcards, whose challenges are delegated to the built-in name server
  */
 public record AcmeConfig(
         boolean agreesToTerms,
@@ -40,7 +42,8 @@ public record AcmeConfig(
         int httpPort,
         Optional<ExternalAccount> externalAccount,
         Optional<String> profile,
-        List<String> wildcards)
+        List<String> wildcards,
+        List<String> delegatedWildcards)
         implements RoutingHints {
     /**
      * Returns the {@code acme} section of the configuration file, or default settings if there is none. A missing
@@ -62,7 +65,13 @@ public record AcmeConfig(
                         80,
                         Optional.empty(),
                         Optional.empty(),
+                        List.of(),
                         List.of()));
+    }
+
+    /** Returns the resolvers for DNS challenges, or an empty list for those of the system. */
+    public List<HostPort> resolvers() {
+        return dns.map(ChallengeDns.Settings::resolvers).orElse(List.of());
     }
 
     @Override

@@ -63,8 +63,7 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<Values> DNS = Key.of(
             "dns",
             DnsProviderSchema.object(DNS_PROVIDER, DNS_ZONE, RESOLVERS),
-            "DNS provider at which the TXT records for dns-01 challenges are created. Wildcard"
-                    + " certificates require this key or dns-hook.");
+            "DNS provider at which the TXT records for dns-01 challenges are created. 'wildcards' requires this key or dns-hook.");
     private static final Key<Path> DNS_HOOK = Key.of(
             "dns-hook",
             ScalarTypes.FILE,
@@ -115,10 +114,27 @@ public final class AcmeSchema implements ConfigSection {
             NetworkTypes.WILDCARDS,
             "Wildcard certificates to order, such as *.example.com. The hosts that they cover get no certificate of"
                     + " their own, so their names stay out of the public certificate logs.");
+    private static final Key<List<String>> DELEGATED_WILDCARDS = Key.of(
+            "delegated-wildcards",
+            NetworkTypes.WILDCARDS,
+            "Like 'wildcards', but at any DNS provider and without a token. An NS record delegates _acme-challenge.DOMAIN"
+                    + " to this load balancer, which answers on port 53.");
     private static final Key<Values> ACME = Key.of(
             "acme",
             ObjectType.optional(
-                    EMAIL, TERMS, DIRECTORY, CA, PRIVATE, EAB, PROFILE, WILDCARDS, DNS, DNS_HOOK, CHALLENGE, CHECK,
+                    EMAIL,
+                    TERMS,
+                    DIRECTORY,
+                    CA,
+                    PRIVATE,
+                    EAB,
+                    PROFILE,
+                    WILDCARDS,
+                    DELEGATED_WILDCARDS,
+                    DNS,
+                    DNS_HOOK,
+                    CHALLENGE,
+                    CHECK,
                     HTTP_PORT),
             "Orders certificates automatically, from Let's Encrypt by default. Changing these settings requires a"
                     + " restart.");
@@ -138,19 +154,28 @@ public final class AcmeSchema implements ConfigSection {
         return Place.CERTIFICATES;
     }
 
-    /** Converts {@code --acme} to settings. By using this flag, the user agrees to the CA's terms of service. */
+    /** Converts {@code --acme} and {@code --wildcard} to settings. With the first, the user agrees to the CA's terms of service. */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {
-        if (flags.acme().isEmpty()) {
-            return Optional.empty();
-        }
-        ValueOrigin flag = new ValueOrigin.Flag("--acme");
+        return flags.acme().map(AcmeSchema::toKeys);
+    }
+
+    private static Mapping toKeys(Overrides.Acme flags) {
+        ValueOrigin acme = new ValueOrigin.Flag("--acme");
+        ValueOrigin wildcard = new ValueOrigin.Flag("--wildcard");
         Map<String, ConfigNode> keys = new LinkedHashMap<>();
-        flags.acme()
+        flags.contact()
                 .filter(email -> !email.isEmpty())
-                .ifPresent(email -> keys.put(EMAIL.name(), Scalar.of(flag, email)));
-        keys.put(TERMS.name(), Scalar.of(flag, "true"));
-        return Optional.of(Mapping.of(flag, keys));
+                .ifPresent(email -> keys.put(EMAIL.name(), Scalar.of(acme, email)));
+        if (flags.contact().isPresent()) {
+            keys.put(TERMS.name(), Scalar.of(acme, "true"));
+        }
+        if (!flags.wildcards().isEmpty()) {
+            keys.put(
+                    DELEGATED_WILDCARDS.name(),
+                    ConfigNode.Sequence.ofCommaSeparated(String.join(",", flags.wildcards()), wildcard));
+        }
+        return Mapping.of(flags.contact().isPresent() ? acme : wildcard, keys);
     }
 
     @Override
@@ -226,7 +251,8 @@ public final class AcmeSchema implements ConfigSection {
                 acme.need(HTTP_PORT),
                 acme.find(EAB).map(eab -> new AcmeConfig.ExternalAccount(eab.need(KEY_ID), eab.need(HMAC_KEY))),
                 acme.find(PROFILE),
-                acme.need(WILDCARDS));
+                acme.need(WILDCARDS),
+                acme.need(DELEGATED_WILDCARDS));
     }
 
     /** Converts a key in either Base64 alphabet to base64url. The error message never quotes the key. */

@@ -50,7 +50,7 @@ public enum AcmeProblem implements ProblemCode {
                     "certificate",
                     "No certificate can be ordered for {name}",
                     "{name} is a wildcard, which can be validated only through DNS.",
-                    "Configure acme.dns or acme.dns-hook, or provide a certificate file. If the wildcard comes from Traefik's"
+                    "List it in acme.delegated-wildcards, configure acme.dns or acme.dns-hook, or provide a certificate file. If the wildcard comes from Traefik's"
                             + " tls.domains, setting docker.traefik-wildcards to false orders each host instead, which makes its name public.")),
     ACME_TOO_MANY_HOSTS(error(
             "certificate",

@@ -6,6 +6,7 @@ import io.scrimplb.app.platform.certificates.CertificateNames;
 import io.scrimplb.app.platform.config.TlsConfig;
 import io.scrimplb.app.platform.config.file.PemTypes;
 import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
+import io.scrimplb.app.platform.dnsprovider.Delegation;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.app.platform.dnsprovider.TxtStore;
 import io.scrimplb.io.IpLiteral;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -52,17 +54,19 @@ public record AcmeSettings(
     /**
      * @param tls the current TLS settings, which must enable automatic certificates
      * @param ownServers supplies this cluster's name servers. It is not called until the first certificate is ordered
-     * @param ownProviders returns the provider of a wildcard that does not use {@code acme.dns}; must not block */
+     * @param ownProviders returns the provider of a wildcard that does not use {@code acme.dns}; must not block
+     * @param isDelegated whether a wildcard's challenges are delegated to {@code ownServers}; must not block
+     */
     public static AcmeSettings of(
             AcmeConfig acme,
             TlsConfig tls,
             Supplier<TxtStore> ownServers,
-            Function<String, Optional<DnsProvider>> ownProviders) {
+            Function<String, Optional<DnsProvider>> ownProviders,
+            Predicate<String> isDelegated) {
         Function<ChallengeDns.Settings, DnsSolver> solver = dns -> new ProviderSolver(ChallengeDns.of(dns, ownServers));
         Optional<DnsSolver> configured =
                 acme.dns().map(solver).or(() -> acme.dnsHook().map(DnsHook::new));
-        List<HostPort> resolvers =
-                acme.dns().map(ChallengeDns.Settings::resolvers).orElse(List.of());
+        List<HostPort> resolvers = acme.resolvers();
         return new AcmeSettings(
                 tls.ordering().email(),
                 acme.directory().orElse(DEFAULT_DIRECTORY),
@@ -74,6 +78,9 @@ public record AcmeSettings(
                         // A solver has an HTTP client with threads, so create it only for an order.
                         .<DnsSolver>map(dns ->
                                 (name, value, permitted) -> solver.apply(dns).prepare(name, value, permitted))
+                        .or(() -> Optional.of(host)
+                                .filter(isDelegated)
+                                .map(wildcard -> new DelegationSolver(wildcard, Delegation.of(resolvers, ownServers))))
                         .or(() -> configured),
                 acme.challenge(),
                 acme.check(),

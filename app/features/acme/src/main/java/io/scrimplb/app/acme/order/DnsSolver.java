@@ -23,6 +23,11 @@ interface DnsSolver {
          */
         void present() throws IOException, InterruptedException;
 
+        /** Returns a sentence to append if the CA does not find the record although we have no objection. May be empty. */
+        default String advice() {
+            return "";
+        }
+
         /** Removes the record. Failures are only logged, because a leftover record is harmless. */
         void cleanup() throws InterruptedException;
     }

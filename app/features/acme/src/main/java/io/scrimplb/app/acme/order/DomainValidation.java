@@ -122,8 +122,12 @@ final class DomainValidation {
         DnsSolver.Proof proof = null;
         try {
             proof = prepare(challenge);
-            present(proof);
-            validate(authorization, challenge);
+            String advice = present(proof) ? proof.advice() : "";
+            try {
+                validate(authorization, challenge);
+            } catch (OrderFailure refusal) {
+                throw refusal.withAdvice(advice);
+            }
         } catch (IOException e) {
             throw OrderFailure.local(String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
@@ -138,12 +142,14 @@ final class DomainValidation {
         }
     }
 
-    /** The record may be in place although we cannot confirm it. */
-    private void present(DnsSolver.Proof proof) throws OrderFailure, InterruptedException {
+    /** Returns whether we have no objection. The record may be in place although we cannot confirm it. */
+    private boolean present(DnsSolver.Proof proof) throws OrderFailure, InterruptedException {
         try {
             proof.present();
+            return true;
         } catch (IOException e) {
             objections.overrule(Objection.negative(String.valueOf(e.getMessage())));
+            return false;
         }
     }
 

@@ -43,7 +43,7 @@ final class ExportedWildcards implements ExportedTable {
         var section = Json.object();
         for (Wildcard wildcard : wildcards.all()) {
             String token = withSecrets ? wildcard.secret() : QuotedText.MASK;
-            section.set(wildcard.name(), Json.tree(new Account(wildcard.provider(), token)));
+            section.set(wildcard.name(), new Account(wildcard.provider(), token).toJson());
         }
         return section;
     }
@@ -71,7 +71,7 @@ final class ExportedWildcards implements ExportedTable {
                 String name = NetworkTypes.WILDCARD.parse(written);
                 account(name, entry.value())
                         .ifPresentOrElse(
-                                account -> wanted.put(name, Json.tree(account)),
+                                account -> wanted.put(name, account.toJson()),
                                 () -> risks.add("the wildcard " + name + " is skipped, because the file lacks its"
                                         + " token. Until you set it up in the console, each of its domains gets a"
                                         + " certificate of its own, which makes the domain's name public"));
@@ -102,7 +102,7 @@ final class ExportedWildcards implements ExportedTable {
     @Override
     public CompletableFuture<Replication> write(Map<String, Optional<JsonNode>> changes, String author) {
         Map<String, Account> accounts = new HashMap<>();
-        changes.forEach((name, entry) -> entry.map(account -> Json.read(account, Account.class))
+        changes.forEach((name, entry) -> entry.flatMap(account -> WildcardResources.parse(account.toString()))
                 .or(() -> wildcards.find(name).map(removed -> new Account(removed.provider(), "")))
                 .ifPresent(account -> accounts.put(name, account)));
         return wildcards.put(accounts);

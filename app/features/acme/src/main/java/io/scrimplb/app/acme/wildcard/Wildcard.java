@@ -9,11 +9,13 @@ import java.util.Optional;
 /**
  * A wildcard and the account that can prove control of it. The entry is only ever replaced as a whole and has no URL, so no later change can send its token elsewhere.
  *
- * @param secret the provider's token, or an empty string if the wildcard was removed
+ * @param secret the provider's token, {@link #NO_TOKEN} for the built-in name server, or an empty string if the wildcard was removed
  */
 record Wildcard(String name, Provider provider, String secret, long stampMillis)
         implements NamedSecrets.Entry<Wildcard> {
-    /** Returns access to the provider's public API, or empty if the wildcard was removed. */
+    static final String NO_TOKEN = "none";
+
+    /** Returns access to the provider's public API, or empty if it has none or the wildcard was removed. */
     Optional<DnsProvider> account() {
         return isRemoved() ? Optional.empty() : DnsProviderSchema.withToken(provider, Optional.empty(), secret);
     }

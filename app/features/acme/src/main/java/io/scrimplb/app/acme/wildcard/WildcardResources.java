@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.wildcard;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -11,8 +12,10 @@ import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.ReplicatedReply;
 import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.dnsprovider.Delegation;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.KebabCase;
 import java.util.List;
@@ -31,9 +34,19 @@ final class WildcardResources {
     private static final Logger log = LoggerFactory.getLogger(WildcardResources.class);
 
     static final String ACCOUNT_RULE =
-            "the provider must be cloudflare, digitalocean or hetzner, and the token must be one word";
+            "the provider must be built-in, or else cloudflare, digitalocean or hetzner with a token of one word";
 
-    record Account(Provider provider, String token) {}
+    record Account(Provider provider, String token) {
+        JsonNode toJson() {
+            return Json.tree(
+                    new WrittenAccount(provider, Optional.of(token).filter(any -> provider != Provider.BUILT_IN)));
+        }
+    }
+
+    private record WrittenAccount(Provider provider, Optional<String> token) {}
+
+    /** @param record the NS record to create, as in a zone file */
+    record Checked(String record, Delegation.State state, String message) {}
 
     record Listed(String name, Provider provider) {}
 
@@ -48,6 +61,7 @@ final class WildcardResources {
     List<Resource> resources() {
         return List.of(
                 new Resource("GET", PATH, Access.READ, request -> list()),
+                new Resource("GET", PATH + "/{name}/delegation", Access.OPERATE, this::check),
                 new Resource("PUT", PATH + "/{name}", Access.OPERATE, this::put),
                 new Resource("DELETE", PATH + "/{name}", Access.OPERATE, this::remove));
     }
@@ -60,13 +74,30 @@ final class WildcardResources {
                         .toList()));
     }
 
+    private Reply check(AdminRequest request) throws RequestRefusedException {
+        String name = name(request);
+        if (!wildcards.isDelegated(name) || !wildcards.hasNameServer()) {
+            return Reply.text(404, "there is no such wildcard that uses the built-in name server");
+        }
+        var silence = new Delegation.Finding(
+                Delegation.State.UNKNOWN, "no answer arrives through the NS record; " + Delegation.portAdvice());
+        Delegation.Finding finding = Worker.callOnce(
+                        "wildcard-check", () -> wildcards.delegation().check(name))
+                .completeOnTimeout(silence, REPLY_SECONDS, TimeUnit.SECONDS)
+                .join();
+        return Reply.jsonLine(200, new Checked(Delegation.recordFor(name), finding.state(), finding.message()));
+    }
+
     private Reply put(AdminRequest request) throws RequestRefusedException {
         String name = name(request);
         Account account = parse(request.text()).orElseThrow(() -> new RequestRefusedException(422, ACCOUNT_RULE));
         if (CertificateNames.isLocal(name)) {
             return Reply.text(422, name + " is a local name, which gets its certificates from the local CA");
         }
-        if (wildcards.providerOf(name).isEmpty() && wildcards.all().size() >= NamedSecrets.MAX_ENTRIES) {
+        if (account.provider() == Provider.BUILT_IN && !wildcards.hasNameServer()) {
+            return Reply.text(422, Wildcards.NO_NAME_SERVER);
+        }
+        if (wildcards.find(name).isEmpty() && wildcards.all().size() >= NamedSecrets.MAX_ENTRIES) {
             return Reply.text(409, "there are already " + NamedSecrets.MAX_ENTRIES + " wildcards; remove one first");
         }
         return save(request, name, account);
@@ -76,7 +107,8 @@ final class WildcardResources {
         return wildcards
                 .find(name(request))
                 .map(wildcard -> save(request, wildcard.name(), new Account(wildcard.provider(), "")))
-                .orElse(Reply.text(404, "there is no such wildcard; those in acme.wildcards are changed in that file"));
+                .orElse(Reply.text(
+                        404, "there is no such wildcard; those in the configuration file are changed there"));
     }
 
     private Reply save(AdminRequest request, String name, Account account) {
@@ -122,11 +154,15 @@ final class WildcardResources {
     /** Returns empty unless the JSON follows the {@link #ACCOUNT_RULE}. */
     static Optional<Account> parse(String json) {
         try {
-            return Optional.of(Json.read(json, Account.class))
-                    .filter(account -> TOKEN.matcher(account.token()).matches())
-                    .filter(account -> DnsProviderSchema.withToken(
-                                    account.provider(), Optional.empty(), account.token())
-                            .isPresent());
+            WrittenAccount written = Json.read(json, WrittenAccount.class);
+            if (written.provider() == Provider.BUILT_IN) {
+                return Optional.of(new Account(Provider.BUILT_IN, Wildcard.NO_TOKEN));
+            }
+            return written.token()
+                    .filter(token -> TOKEN.matcher(token).matches())
+                    .filter(token -> DnsProviderSchema.withToken(written.provider(), Optional.empty(), token)
+                            .isPresent())
+                    .map(token -> new Account(written.provider(), token));
         } catch (IllegalArgumentException e) {
             // The parser's message could quote the token.
             return Optional.empty();

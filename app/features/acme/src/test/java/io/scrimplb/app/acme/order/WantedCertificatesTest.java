@@ -223,6 +223,7 @@ class WantedCertificatesTest {
                 80,
                 Optional.empty(),
                 Optional.empty(),
+                List.of(),
                 List.of());
 
         assertThat(AcmeSettings.canOrderLocal(acme, "nas.lan")).isEqualTo(expected);

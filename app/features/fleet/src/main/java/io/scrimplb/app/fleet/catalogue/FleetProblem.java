@@ -40,6 +40,12 @@ public enum FleetProblem implements ProblemCode {
             "{error}.",
             "If another name server such as systemd-resolved uses the port, set dns.address to one specific"
                     + " address of this host.")),
+    DNS_CHALLENGE_PORT_NOT_BOUND(warning(
+            "dns",
+            "{machine} cannot answer the DNS challenges of its wildcards",
+            "{address} cannot be bound ({error}), so the CA cannot validate a wildcard through that address.",
+            "If a resolver has port 53 on all addresses, restrict it to loopback. For dnsmasq, set bind-interfaces and"
+                    + " listen-address=127.0.0.1. Without root, port 53 needs the capability CAP_NET_BIND_SERVICE.")),
     VIRTUAL_IP_LINK_DOWN(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",

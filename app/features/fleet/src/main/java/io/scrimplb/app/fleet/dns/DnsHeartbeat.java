@@ -43,7 +43,7 @@ record DnsHeartbeat(
     enum Duty {
         /** The sender only reports its own state, and leaves publishing DNS records to other load balancers. */
         NONE,
-        /** The sender publishes the live load balancers in DNS, so it needs heartbeats from all of them. */
+        /** The sender publishes the live load balancers or their challenges in DNS, so it needs heartbeats from all of them. */
         WATCHES,
         /** The sender monitors all load balancers and can update their records on an external name server. */
         UPDATES

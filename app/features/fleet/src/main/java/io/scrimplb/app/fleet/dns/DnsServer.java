@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * Manages the name server's sockets and its single thread. Thread-safe.
  *
  * <p>Clients ignore a reply unless it comes from the address that they queried. A socket bound to the wildcard address
- * cannot guarantee that, so each local address gets its own UDP socket. All sockets use SO_REUSEPORT, so that a new
+ * cannot guarantee that, so each local address gets its own UDP socket. The sockets normally use SO_REUSEPORT, so that a new
  * process can start before the old one exits.
  */
 final class DnsServer implements AutoCloseable {
@@ -58,6 +58,7 @@ final class DnsServer implements AutoCloseable {
             new FailFastLoops(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
     private final InetSocketAddress address;
     private final List<InetAddress> virtual;
+    private final boolean shared;
     private final Zone zone;
     private final DnsQueryHandler handler;
     private final DnsTcpHandler connections;
@@ -72,6 +73,17 @@ final class DnsServer implements AutoCloseable {
      * @param virtual virtual IP addresses, which move between hosts and may currently be assigned to another host
      */
     DnsServer(InetSocketAddress address, List<InetAddress> virtual, Zone zone, DnsQueryHandler handler) {
+        this(address, virtual, true, zone, handler);
+    }
+
+    /** Creates a server that refuses to share its port, so that it never takes the queries of another program. */
+    static DnsServer exclusive(InetSocketAddress address, Zone zone, DnsQueryHandler handler) {
+        return new DnsServer(address, List.of(), false, zone, handler);
+    }
+
+    private DnsServer(
+            InetSocketAddress address, List<InetAddress> virtual, boolean shared, Zone zone, DnsQueryHandler handler) {
+        this.shared = shared;
         this.address = address;
         this.virtual = virtual;
         this.zone = zone;
@@ -117,7 +129,7 @@ final class DnsServer implements AutoCloseable {
             tcp = bound(new ServerBootstrap()
                     .group(loop)
                     .channelFactory((ChannelFactory<NioServerSocketChannel>) NioServerSocketChannel::new)
-                    .option(SHARED, true)
+                    .option(SHARED, shared)
                     .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
                     .childOption(ChannelOption.SO_SNDBUF, UNSENT_BYTES.high())
                     .childHandler(connections)
@@ -169,7 +181,7 @@ final class DnsServer implements AutoCloseable {
         return bound(new Bootstrap()
                 .group(loop)
                 .channelFactory((ChannelFactory<NioDatagramChannel>) NioDatagramChannel::new)
-                .option(SHARED, true)
+                .option(SHARED, shared)
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
                 // Read one extra byte to detect oversized queries.
                 .option(
@@ -181,9 +193,11 @@ final class DnsServer implements AutoCloseable {
 
     private Channel bound(ChannelFuture binding) throws IOException {
         if (!binding.awaitUninterruptibly().isSuccess()) {
-            throw new IOException("dns.address " + AddressText.of(address) + " cannot be bound ("
-                    + IoErrorText.text(binding.cause())
-                    + ")");
+            throw new IOException(
+                    "dns.address " + AddressText.of(address) + " cannot be bound ("
+                            + IoErrorText.text(binding.cause())
+                            + ")",
+                    binding.cause());
         }
         return binding.channel();
     }

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -79,6 +80,8 @@ public final class DnsService implements AutoCloseable {
     private final long startedNanos = System.nanoTime();
     private final Topic<DnsHeartbeat> topic;
     private final ChallengeRecords challenges = new ChallengeRecords(System::nanoTime);
+    private final ChallengeServer challengeServer = new ChallengeServer(ChallengeServer.DNS_PORT);
+    private final Problems challengesNotBound = new Problems();
     private final Problems badAnswers = new Problems();
     private final Problems notBound = new Problems();
     private final Problems sharedPort = new Problems();
@@ -108,6 +111,7 @@ public final class DnsService implements AutoCloseable {
 
     private volatile Map<InetAddress, Integer> answers = Map.of();
     private volatile Set<InetAddress> toWrite = Set.of();
+    private volatile List<InetAddress> challengeAddresses = List.of();
     private volatile double idle = 1;
     private volatile boolean listening;
 
@@ -198,10 +202,28 @@ public final class DnsService implements AutoCloseable {
         worker.repeat(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
         Duration handover = replacing ? HandoverServer.START : Duration.ZERO;
         worker.repeat(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
+        worker.repeat(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), () -> openChallengePort(handover));
         RecordUpdater records = updater;
         if (records != null) {
             updateWorker.repeat(TICK, () -> records.reconcile(toWrite, System.nanoTime()));
         }
+    }
+
+    /** Answers ACME challenges for these listen addresses within a second, unless a name server is configured. */
+    public void answerChallengesAt(List<InetAddress> listenAddresses) {
+        challengeAddresses = server == null ? listenAddresses : List.of();
+    }
+
+    /** @param handover how long after our start the process that we replace may still have the port */
+    private void openChallengePort(Duration handover) {
+        Optional<Problem> problem = challengeServer.listenAt(ChallengeServer.publicFacing(challengeAddresses));
+        boolean isHandedOver = System.nanoTime() - startedNanos >= handover.toNanos();
+        challengesNotBound.set(isHandedOver ? problem.stream().toList() : List.of());
+    }
+
+    /** Returns whether this load balancer needs the heartbeats of all others. */
+    private boolean watches() {
+        return config.publishesRecords() || !challengeAddresses.isEmpty();
     }
 
     private void checkForSharedPort() {
@@ -273,8 +295,11 @@ public final class DnsService implements AutoCloseable {
         if (config.publishesRecords()) {
             decide(view, now);
         }
+        if (!challengeAddresses.isEmpty()) {
+            challengeServer.useChallenges(live.challenges());
+        }
         for (Member member : due ? view.others() : List.<Member>of()) {
-            if (config.publishesRecords() || live.watches(member.id())) {
+            if (watches() || live.watches(member.id())) {
                 topic.send(member.id(), heartbeat.withStopWait(stopWaitOf(member, now)));
             }
         }
@@ -312,7 +337,7 @@ public final class DnsService implements AutoCloseable {
         leftOut.values().removeIf(until -> until - now <= 0);
         Map<String, Long> millis = new HashMap<>();
         leftOut.forEach((id, until) -> millis.put(id, TimeUnit.NANOSECONDS.toMillis(until - now)));
-        DnsHeartbeat.Duty duty = config.publishesRecords() ? DnsHeartbeat.Duty.WATCHES : DnsHeartbeat.Duty.NONE;
+        DnsHeartbeat.Duty duty = watches() ? DnsHeartbeat.Duty.WATCHES : DnsHeartbeat.Duty.NONE;
         if (updater != null && updater.problem().isEmpty()) {
             duty = DnsHeartbeat.Duty.UPDATES;
         }
@@ -397,6 +422,7 @@ public final class DnsService implements AutoCloseable {
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>(badAnswers.get());
         problems.addAll(notBound.get());
+        problems.addAll(challengesNotBound.get());
         problems.addAll(sharedPort.get());
         if (updater != null) {
             updater.problem().ifPresent(problems::add);
@@ -445,6 +471,7 @@ public final class DnsService implements AutoCloseable {
     @Override
     public void close() {
         detach(false);
+        challengeServer.close();
         if (server != null) {
             server.close();
         }

@@ -4,6 +4,7 @@ import io.scrimplb.app.fleet.config.DnsConfig;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.xbill.DNS.AAAARecord;
@@ -119,6 +121,23 @@ final class Zone {
                 1_800,
                 1_209_600,
                 ttlSeconds);
+    }
+
+    /** Creates a zone that has only challenges. It has no NS records, because it cannot know its name in the parent zone. */
+    static Zone ofChallenges() {
+        var config = new DnsConfig.Server(
+                new InetSocketAddress(0),
+                "invalid",
+                List.of(),
+                List.of(),
+                List.of(),
+                DnsConfig.Policy.ROUND_ROBIN,
+                1,
+                0,
+                Map.of());
+        var zone = new Zone(config, Duration.ofSeconds(1), List.of(), new SplittableRandom());
+        zone.nameServers.clear();
+        return zone;
     }
 
     private static Name name(String text) {

@@ -131,7 +131,10 @@ export const isPublic = domain =>
   /^[^*]+\.[a-z][\w-]+$/i.test(domain) && !isLocal(domain) && !/\.(arpa|invalid)$/i.test(domain);
 
 /** @param {string} email */
-export const acmeStep = email => ({ document: 'defaults/acme', body: { email: email.trim() || undefined, 'agree-to-terms': true } });
+export const acmeStep = email => ({
+  document: 'defaults/acme',
+  body: { email: email.trim() || undefined, 'agree-to-terms': true },
+});
 
 export const Terms = () => html`
   By continuing, you accept the terms of the certificate authority, which is Let's Encrypt unless you have configured
