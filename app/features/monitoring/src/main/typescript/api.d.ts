@@ -102,6 +102,7 @@ declare namespace Api {
     [call: `GET applications/${string}`]: Application;
 
     [call: `GET reference/${string}`]: Reference;
+    [call: `GET wildcards/${string}/delegation`]: Get<'wildcards/{name}/delegation'>;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
     [call: `DELETE uploaded-certificates/${string}`]: UploadChange;
     'GET applications': With<Get<'applications'>, { applications: Application[] }>;

@@ -202,7 +202,8 @@ final class AcmeOrder {
         PreflightCheck.Advice advice = check();
         AcmeConfig.Challenge type = chooseChallenge(advice, objections);
         try {
-            if (predecessor.isPresent()) {
+            boolean isRequested = record.streak() == 0 && record.window().filter(RenewalSchedule.Window::isRequested).isPresent();
+            if (predecessor.isPresent() && !isRequested) {
                 checkIsDue(predecessor.get());
             }
             AcmeAccount account = account();
