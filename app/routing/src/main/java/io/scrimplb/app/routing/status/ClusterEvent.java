@@ -18,6 +18,8 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
     /** Longer messages are truncated. */
     private static final int MAX_CHARS = 400;
 
+    private static final int MAX_LINK_CHARS = 1_000;
+
     /** How urgently an event needs attention. */
     public enum Severity {
         /** No action is needed. */
@@ -79,8 +81,19 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
 
     public ClusterEvent {
         if (message.length() > MAX_CHARS) {
-            message = message.substring(0, MAX_CHARS - 1) + "…";
+            message = shorten(message);
         }
+    }
+
+    /** Keeps a link whole, such as the one with which a CA lets an operator unpause an account. */
+    private static String shorten(String message) {
+        int cut = MAX_CHARS - 1;
+        int wordStart = message.lastIndexOf(' ', cut) + 1;
+        int wordEnd = (message + " ").indexOf(' ', wordStart);
+        if (wordEnd - wordStart <= MAX_LINK_CHARS && message.substring(wordStart, wordEnd).contains("https://")) {
+            cut = wordEnd;
+        }
+        return cut == message.length() ? message : message.substring(0, cut) + "…";
     }
 
     public ClusterEvent(Severity severity, String kind, Target target, String message) {
