@@ -49,7 +49,9 @@ public final class StateUpgrade {
             files -> {
                 SettingsToFormat5.convert(files);
                 UndoRecordsToFormat5.convert(files);
-            });
+            },
+            // Format 6 only allows more values, which the earlier releases would misread.
+            files -> {});
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */
     private static final String OF_BALANCER =

@@ -90,7 +90,8 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
         int cut = MAX_CHARS - 1;
         int wordStart = message.lastIndexOf(' ', cut) + 1;
         int wordEnd = (message + " ").indexOf(' ', wordStart);
-        if (wordEnd - wordStart <= MAX_LINK_CHARS && message.substring(wordStart, wordEnd).contains("https://")) {
+        if (wordEnd - wordStart <= MAX_LINK_CHARS
+                && message.substring(wordStart, wordEnd).contains("https://")) {
             cut = wordEnd;
         }
         return cut == message.length() ? message : message.substring(0, cut) + "…";

@@ -202,7 +202,10 @@ final class AcmeOrder {
         PreflightCheck.Advice advice = check();
         AcmeConfig.Challenge type = chooseChallenge(advice, objections);
         try {
-            boolean isRequested = record.streak() == 0 && record.window().filter(RenewalSchedule.Window::isRequested).isPresent();
+            boolean isRequested = record.streak() == 0
+                    && record.window()
+                            .filter(RenewalSchedule.Window::isRequested)
+                            .isPresent();
             if (predecessor.isPresent() && !isRequested) {
                 checkIsDue(predecessor.get());
             }
