@@ -583,6 +583,15 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
+     * Like {@link #drain(Duration, boolean)}, but stops waiting for WebSockets, event streams and TCP sessions when told to.
+     *
+     * @param abandonsStreams is called often, and must not block
+     */
+    public boolean drain(Duration limit, BooleanSupplier abandonsStreams) {
+        return drain(limit, false, () -> isIdle() || (abandonsStreams.getAsBoolean() && hasOnlyStreams()));
+    }
+
+    /**
      * Keeps serving until the requests that are now in flight have ended. WebSockets, event streams and TCP sessions do not
      * count. Call it once, before {@link #drainRequests}.
      *

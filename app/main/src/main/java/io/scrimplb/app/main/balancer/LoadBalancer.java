@@ -257,7 +257,8 @@ public final class LoadBalancer implements RunningRole {
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
 
-        boolean clean = proxy.drain(limit, false);
+        // Once nobody serves the clients that we refuse, streams must not delay our restart.
+        boolean clean = proxy.drain(limit, core.standIns()::areGone);
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }

@@ -75,6 +75,33 @@ class StandInIT {
     }
 
     @Test
+    void aLoadBalancerWaitsForWebSocketsOnlyWhileOneOfItsStandInsRemains() throws Exception {
+        Started first = start(
+                "main",
+                serving("chat")
+                        .andThen(
+                                config -> settings(config).putObject("timeouts").put("drain", "1h")));
+        Started second = start("main", serving("chat"));
+        Started third = start("main", serving("chat"));
+        awaitReady(second);
+        awaitReady(third);
+        Waiting.until(
+                "it knows both", () -> first.balancer().status().registry().otherMembers() == 2);
+        Waiting.routed(first.port(), HOST, "web");
+        WebSocketClient session = rig.closing(new WebSocketClient(first.port(), HOST));
+
+        Future<Boolean> stop = stopInBackground(first);
+        Waiting.until("it refuses clients", () -> first.balancer().listeners().isEmpty());
+        assertWaitsForWebSocket(second, second);
+        assertThat(stop).isNotDone();
+        assertThat(session.echoes()).isTrue();
+
+        assertStopsAsALoneOne(third, third);
+        Waiting.until("the first has stopped too, so that it can start again", stop::isDone);
+        assertThat(stop.get()).isTrue();
+    }
+
+    @Test
     void anOrchestratorDoesNotStandIn() throws Exception {
         Started stopping = start("main", serving("chat"));
         awaitReady(start("main", serving("chat"), ListenDefaults.closed()));
