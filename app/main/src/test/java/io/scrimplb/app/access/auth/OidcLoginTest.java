@@ -114,6 +114,8 @@ class OidcLoginTest {
                   'logins': [
                    {'name': 'sso', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
                    {'name': 'second', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
+                   {'name': 'strict', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
+                   {'name': 'trusting', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', 'trust-emails': true, CLIENT}},
                    {'name': 'public', 'domains': '*.test', 'oidc': {'issuer': 'https://accounts.invalid', CLIENT}},
                    {'name': 'served', 'domains': '*.test', 'headers': ['X-Webauth-User'], 'oidc': {'issuer': 'SERVED', 'ca': 'DIR/ca.pem', CLIENT}},
                    {'name': 'locked', 'domains': 'localhost', 'oidc': {'issuer': 'SERVED/locked', 'ca': 'DIR/ca.pem', CLIENT}},
@@ -130,6 +132,8 @@ class OidcLoginTest {
                    {APP 'groups.test', 'name': 'b', 'paths': '/b', 'filters': [{'auth': {'login': 'sso', 'groups': 'team-999'}}]},
                    {APP 'groups.test', 'name': 'c', 'paths': '/c', 'filters': [{'auth': {'login': 'sso', 'groups': 'admins', 'emails': '@example.com'}}]},
                    {APP 'changing.test', 'name': 'changing', 'filters': [{'auth': {'login': 'sso', 'emails': 'CHANGING'}}]},
+                   {APP 'strict.test', 'name': 'strict', 'filters': [{'auth': {'login': 'strict', 'emails': '@example.com'}}]},
+                   {APP 'trusting.test', 'name': 'trusting', 'filters': [{'auth': {'login': 'trusting', 'emails': '@example.com'}}]},
                    {APP 'world.test', 'name': 'world', 'filters': [{'auth': {'login': 'public'}}]},
                    {APP 'served.test', 'name': 'served', 'filters': [{'auth': {'login': 'served', 'emails': '*'}}]},
                    {APP 'distrusted.test', 'name': 'distrusted', 'filters': [{'auth': {'login': 'distrusted'}}]},
@@ -340,7 +344,8 @@ class OidcLoginTest {
                 Optional.of(TestProvider.SECRET),
                 Optional.empty(),
                 List.of(),
-                age);
+                age,
+                false);
         SessionKeys keys = SessionKeys.of("sso", config, List.of(ClusterSecret.parse(CLUSTER_SECRET, false)));
         LoginAttempt begun = keys.attempt(state.substring(8), "https://wiki.test", id);
         var earlier = new LoginAttempt(
@@ -494,6 +499,40 @@ class OidcLoginTest {
                                         .putArray("groups"))
                         .status())
                 .isEqualTo(status);
+    }
+
+    /** Pocket ID and Authentik send {@code false} by default. */
+    @Test
+    void aProviderThatVerifiesNoAddressIsAProblemThatNamesTheWayOut() throws IOException {
+        String page = "https://strict.test/";
+        Reply refusal = logIn(page, claims -> claims.put("email_verified", false));
+
+        assertThat(refusal.status()).isEqualTo(403);
+        assertThat(refusal.body()).contains("trust-emails");
+        await().until(() -> admin("status").contains("The login strict admits nobody"));
+        assertThat(admin("status")).contains("trust-emails");
+
+        newBrowser();
+        assertThat(logIn(page, claims -> {}).status()).isEqualTo(200);
+        await().until(() -> !admin("status").contains("The login strict admits nobody"));
+    }
+
+    /** Microsoft Entra ID sends no mark at all. */
+    @ParameterizedTest
+    @CsvSource({
+        "Anna@example.com, false, 200",
+        "anna@example.com, , 200",
+        "anna@evil.org, false, 403",
+        "anna@evil.org@example.com, false, 403"
+    })
+    void anOperatorMayTrustUnverifiedAddresses(String address, @Nullable Boolean verified, int status)
+            throws IOException {
+        Reply reply = logIn("https://trusting.test/", claims -> {
+            claims.put("email", address).remove("email_verified");
+            Optional.ofNullable(verified).ifPresent(mark -> claims.put("email_verified", mark));
+        });
+
+        assertThat(reply.status()).isEqualTo(status);
     }
 
     @Test

@@ -85,6 +85,7 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
      *
      * @param ca the CA certificates for verifying the provider, in PEM format, or empty to use Java's trust store
      * @param scopes the scopes to request, or empty to choose from the scopes that the provider offers
+     * @param trustsEmails whether an address counts although the provider does not call it verified
      */
     public record Oidc(
             URI issuer,
@@ -92,7 +93,8 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
             Optional<String> clientSecret,
             Optional<String> ca,
             List<String> scopes,
-            Duration sessionTime)
+            Duration sessionTime,
+            boolean trustsEmails)
             implements Kind {
 
         public Oidc {

@@ -156,7 +156,8 @@ class InheritanceTest {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(),
-                Duration.ofHours(1));
+                Duration.ofHours(1),
+                false);
         cluster.setLogins(
                 new LoginConfig("sso", forward, List.of(), List.of(), List.of("a.test")),
                 new LoginConfig("oidc", oidc, List.of(), List.of(), List.of("a.test")));

@@ -16,6 +16,7 @@ import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;
@@ -24,6 +25,7 @@ import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,6 +71,12 @@ final class OidcLogin implements Login {
     private final String logout;
     private final AtomicBoolean warnedOfLongUrl = new AtomicBoolean();
 
+    /** Whether somebody has logged in with a usable address. Other users without one are then no sign of a fault. */
+    private volatile boolean providerGivesAddresses;
+
+    /** When a user was last refused for want of an address, in seconds since the epoch. */
+    private volatile long refusedWithoutAddress;
+
     OidcLogin(LoginConfig login, LoginConfig.Oidc config, AuthContext context, Logouts logouts) {
         Clock clock = Clock.systemUTC();
         this.config = config;
@@ -104,7 +112,11 @@ final class OidcLogin implements Login {
             return null;
         }
         if (known != null && !known.session().mayLackGroupOf(rule)) {
-            return LoginPages.forbidden(known.session().user(), logout);
+            User user = known.session().user();
+            if (user.lacksAddressFor(rule)) {
+                refusedWithoutAddress = sessions.now();
+            }
+            return LoginPages.forbidden(user, rule, logout);
         }
         SessionKeys keys = sessions.keys();
         if (keys == null) {
@@ -219,6 +231,9 @@ final class OidcLogin implements Login {
     }
 
     private LocalReply logIn(User user, LoginAttempt attempt, BrowserRequest browser, SessionKeys keys) {
+        if (!user.email().isEmpty()) {
+            providerGivesAddresses = true;
+        }
         Sessions.Known earlier = sessions.of(browser);
         Session session = Session.of(user, attempt, earlier == null ? null : earlier.session(), sessions.now());
         int passed = session.user().listableGroups().size();
@@ -291,9 +306,16 @@ final class OidcLogin implements Login {
 
     @Override
     public List<Problem> problems() {
-        return sessions.keys() != null
-                ? provider.problems()
-                : List.of(AccessProblem.LOGIN_WITHOUT_KEY.of(arg("length", SessionKeys.MIN_CLIENT_SECRET_CHARS)));
+        if (sessions.keys() == null) {
+            return List.of(AccessProblem.LOGIN_WITHOUT_KEY.of(arg("length", SessionKeys.MIN_CLIENT_SECRET_CHARS)));
+        }
+        List<Problem> problems = new ArrayList<>(provider.problems());
+        if (!providerGivesAddresses && sessions.now() - refusedWithoutAddress < Problems.RECENT.toSeconds()) {
+            AccessProblem code =
+                    config.trustsEmails() ? AccessProblem.LOGIN_WITHOUT_EMAIL : AccessProblem.LOGIN_EMAIL_UNVERIFIED;
+            problems.add(code.of(arg("issuer", config.issuer())));
+        }
+        return problems;
     }
 
     @Override

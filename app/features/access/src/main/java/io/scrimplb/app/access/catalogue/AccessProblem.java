@@ -68,6 +68,20 @@ public enum AccessProblem implements ProblemCode {
             "The login {name} does not work",
             "{service} does not answer ({cause}), so clients get 503.",
             "Start the service, or correct the login's url.")),
+    LOGIN_EMAIL_UNVERIFIED(error(
+            "login",
+            "The login {name} admits nobody by e-mail address",
+            "A user was refused, because {issuer} has not marked any address as verified. Pocket ID and Authentik do"
+                    + " not by default, and Microsoft Entra ID never does.",
+            "Mark the addresses as verified at the provider, and log out and in again. Or list 'groups' instead of"
+                    + " 'emails'. If users cannot choose their own address there, you can set oidc.trust-emails to"
+                    + " true instead.")),
+    LOGIN_WITHOUT_EMAIL(error(
+            "login",
+            "The login {name} admits nobody by e-mail address",
+            "A user was refused, because {issuer} has not sent any address.",
+            "Give the account an address at the provider, allow the scope 'email', and log out and in again. Or list"
+                    + " 'groups' instead of 'emails'.")),
     LOGIN_PROVIDER_FAILED(error(
             "login",
             "The login {name} does not work",

@@ -126,9 +126,17 @@ public final class LoginSchema implements ConfigSection {
                             + " session expires.")
             .defaultsTo("12h");
 
+    private static final Key<Boolean> TRUST_EMAILS = Key.of(
+                    "trust-emails",
+                    ScalarTypes.BOOLEAN,
+                    "Accepts e-mail addresses that the provider does not mark as verified. Set it only if users cannot"
+                            + " choose or change their own address there, because they could then act as anybody."
+                            + " Changing it ends all sessions.")
+            .defaultsTo("false");
+
     private static final Key<Values> OIDC = Key.of(
             "oidc",
-            ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME),
+            ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME, TRUST_EMAILS),
             "OpenID Connect settings. Use either this key or 'url'.");
 
     private static final Key<List<String>> HEADERS = Key.of(
@@ -229,6 +237,7 @@ public final class LoginSchema implements ConfigSection {
                 oidc.find(CLIENT_SECRET),
                 oidc.find(CA).map(PemTypes.Authorities::pem),
                 oidc.need(SCOPES),
-                oidc.need(SESSION_TIME));
+                oidc.need(SESSION_TIME),
+                oidc.need(TRUST_EMAILS));
     }
 }

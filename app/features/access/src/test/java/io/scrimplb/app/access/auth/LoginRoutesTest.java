@@ -25,7 +25,8 @@ final class LoginRoutesTest {
                         Optional.empty(),
                         Optional.empty(),
                         List.of(),
-                        Duration.ofHours(1)),
+                        Duration.ofHours(1),
+                        false),
                 List.of(),
                 List.of(),
                 List.of());

@@ -2,6 +2,7 @@ package io.scrimplb.app.access.auth.oidc;
 
 import static io.scrimplb.proxy.http.LocalReply.escapedForHtml;
 
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -30,14 +31,16 @@ public final class LoginPages {
     }
 
     /** @param logout the logout path */
-    public static LocalReply forbidden(User user, String logout) {
+    public static LocalReply forbidden(User user, AuthSpec rule, String logout) {
         return page(
                 403,
                 ErrorCause.NOT_ALLOWED,
                 "No access",
                 who(user) + "<p>This account is not allowed to access this page."
-                        + (user.email().isEmpty()
+                        + (user.lacksAddressFor(rule)
                                 ? " The identity provider did not report a verified email address for this account."
+                                        + " Verify the address there, or ask the site's operator about the login's"
+                                        + " setting trust-emails."
                                 : "")
                         + (user.isPrivate()
                                 ? " It is a private Google account, so it is admitted only by its full address, not by its domain."

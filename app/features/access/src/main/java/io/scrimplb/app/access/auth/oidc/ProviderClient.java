@@ -19,6 +19,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
@@ -69,15 +70,19 @@ final class ProviderClient {
             throws IOException {
         HttpRequest request = tokenRequest(provider, attempt, redirectUri, code);
         BoundedHttpClient.Reply reply = send(request);
-        if (reply.status() == 401
-                || new String(reply.body(), StandardCharsets.UTF_8)
-                        .matches("(?s).*\"(invalid|unauthorized)_client\".*")) {
+        TokenRefusal refusal = TokenRefusal.of(reply);
+        if (refusal.isAboutClient()) {
             throw new IOException(
                     "the provider rejected the client credentials; check client-id and client-secret, and enable"
                             + " client_secret_basic at the provider");
         }
-        if (reply.status() == 400 || new String(reply.body(), StandardCharsets.UTF_8).contains("\"invalid_grant\"")) {
+        if (refusal.isAboutCode()) {
             return Optional.empty();
+        }
+        if (reply.status() == 400 || !refusal.error().isEmpty()) {
+            String words = refusal.textWithout(List.of(config.clientSecret().orElse(""), attempt.verifier(), code));
+            throw new IOException("the provider refused our request for a token with " + reply.status()
+                    + (words.isEmpty() ? "" : " (" + words + ")"));
         }
         Tokens tokens = read(request, reply, Tokens.class);
         if (tokens.idToken() == null) {
@@ -97,7 +102,7 @@ final class ProviderClient {
                     HttpRequest.newBuilder(provider.userinfo().get()).header("Authorization", "Bearer " + access),
                     ObjectNode.class);
         }
-        return Optional.of(User.of(claims, info));
+        return Optional.of(User.of(claims, info, config.trustsEmails()));
     }
 
     private HttpRequest tokenRequest(Discovery provider, LoginAttempt attempt, String redirectUri, String code) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Encrypts the OIDC sessions and login attempts of one login service with AES-GCM. Immutable.
  *
  * <p>All load balancers derive the same key from the cluster secret and the service's settings. Changing the service's
- * name, issuer, client ID or client secret invalidates existing sessions. Backends that joined with a token lack the
+ * name, issuer, client ID, client secret or trust in addresses invalidates existing sessions. Backends that joined with a token lack the
  * cluster secret and cannot derive the key.
  */
 public final class SessionKeys {
@@ -54,7 +54,13 @@ public final class SessionKeys {
         // which only Google has.
         int version = LoginConfig.Oidc.isGoogle(config.issuer()) ? 3 : 2;
         String purpose = String.join(
-                "\n", "login sessions " + version, login, config.issuer().toString(), config.clientId(), clientSecret);
+                        "\n",
+                        "login sessions " + version,
+                        login,
+                        config.issuer().toString(),
+                        config.clientId(),
+                        clientSecret)
+                + (config.trustsEmails() ? "\ntrusts e-mail addresses" : "");
         Stream<byte[]> keys = secrets.isEmpty()
                 ? Stream.of(Sha256.hash(purpose))
                 : secrets.stream().map(secret -> secret.deriveKey(purpose));

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * The identity of a logged-in user, as reported by the provider.
  *
  * @param subject the user's permanent ID at the provider
- * @param email the lower-case address; empty unless the provider has verified it
+ * @param email the lower-case address; empty unless the provider has verified it, or the operator trusts it
  * @param name the display name; may be empty
  * @param isPrivate whether the account belongs to a person, rather than to the owner of the address's domain. Such an
  *     account may have outlived its mailbox, so it does not count as a member of that domain
@@ -54,8 +54,11 @@ public record User(String subject, String email, String name, List<String> group
         return claims.has("email_verified") && claims.has("email") && claims.has("groups");
     }
 
-    /** @param info the claims from the userinfo endpoint, which supplement the token's claims */
-    static User of(JsonNode token, JsonNode info) throws IOException {
+    /**
+     * @param info the claims from the userinfo endpoint, which supplement the token's claims
+     * @param trustsEmails whether an address counts without the provider's mark
+     */
+    static User of(JsonNode token, JsonNode info, boolean trustsEmails) throws IOException {
         String subject = token.path("sub").asText();
         if (!SUBJECT.matcher(subject).matches()) {
             throw new IOException("the ID token has no valid 'sub' claim");
@@ -77,7 +80,9 @@ public record User(String subject, String email, String name, List<String> group
         if (name.length() > MAX_NAME_CHARS) {
             log.warn("the name of the user {} is shortened to {} characters", subject, MAX_NAME_CHARS);
         }
-        String email = verifiedAddress(token.has("email_verified") && token.has("email") ? token : info);
+        String email = trustsEmails
+                ? address(token.hasNonNull("email") ? token : info)
+                : verifiedAddress(token.has("email_verified") && token.has("email") ? token : info);
         return new User(
                 subject,
                 email,
@@ -101,11 +106,12 @@ public record User(String subject, String email, String name, List<String> group
      * {@code email_verified} as a string instead of a boolean, so both forms are accepted.
      */
     private static String verifiedAddress(JsonNode claims) {
+        return claims.path("email_verified").asText().equals("true") ? address(claims) : "";
+    }
+
+    private static String address(JsonNode claims) {
         String address = claims.path("email").asText();
-        return claims.path("email_verified").asText().equals("true")
-                        && ADDRESS.matcher(address).matches()
-                ? address.toLowerCase(Locale.ROOT)
-                : "";
+        return ADDRESS.matcher(address).matches() ? address.toLowerCase(Locale.ROOT) : "";
     }
 
     /**
@@ -132,6 +138,11 @@ public record User(String subject, String email, String name, List<String> group
         return groups.stream()
                 .filter(group -> !group.contains(",") && group.equals(group.strip()))
                 .toList();
+    }
+
+    /** Returns whether the rule refuses this user for want of a usable address. */
+    public boolean lacksAddressFor(AuthSpec rule) {
+        return email.isEmpty() && !fitsAddress(rule) && !rule.emails().equals(List.of(AuthSpec.NO_ADDRESS));
     }
 
     boolean fitsAddress(AuthSpec rule) {

@@ -54,7 +54,7 @@ class GoogleAccountsTest {
         if (!hostedDomain.isEmpty()) {
             claims.put("hd", hostedDomain);
         }
-        User user = User.of(claims, MissingNode.getInstance());
+        User user = User.of(claims, MissingNode.getInstance(), false);
         Session session = Session.of(user, LoginAttempt.begin(SITE, "/", List.of(), 0), null, 0);
 
         assertThat(Session.decode(session.encode())
@@ -77,7 +77,8 @@ class GoogleAccountsTest {
                 Optional.of("x".repeat(20)),
                 Optional.empty(),
                 List.of(),
-                Duration.ofHours(1));
+                Duration.ofHours(1),
+                false);
         return Objects.requireNonNull(SessionKeys.of("sso", config, List.of()));
     }
 }

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -55,7 +56,8 @@ class ProviderTest {
                 secret,
                 Optional.empty(),
                 List.of(),
-                Duration.ofHours(1));
+                Duration.ofHours(1),
+                false);
     }
 
     private void useSecret(Optional<String> secret) {
@@ -108,6 +110,54 @@ class ProviderTest {
         useSecret(Optional.of("wrong"));
 
         assertFails(claims -> {}, "check client-id and client-secret");
+    }
+
+    /** The first two are the answers of Google and of Pocket ID 2.0. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            {"error": "invalid_request", "error_description": "client_secret is missing."} | client_secret is missing
+            {"error": "Client id or secret not provided"}                                  | secret not provided
+            {"error": "invalid_request", "error_description": "A code needs a secret"}     | needs a secret
+            {"error": "unsupported_grant_type", "error_description": "No code flow"}       | unsupported_grant_type
+            {"error": "invalid_scope"}                                                     | invalid_scope
+            {}                                                                             | 400
+            """)
+    void aRefusalThatNoVisitorCanCauseIsAProblemUntilALoginSucceeds(String answer, String problem) {
+        remote.wrongClient = answer;
+        useSecret(Optional.empty());
+
+        assertFails(claims -> {}, problem);
+
+        remote.clientAuthentication = "none";
+        assertThat(user(claims -> {})).isNotNull();
+        assertThat(provider.problems()).isEmpty();
+    }
+
+    @Test
+    void aSecretThatTheProviderRepeatsIsNotShown() {
+        remote.wrongClient = "{\"error\": \"The secret hunter2 is unknown\"}";
+        useSecret(Optional.of("hunter2"));
+
+        assertFails(claims -> {}, "is unknown");
+        assertThat(provider.problems()).asString().doesNotContain("hunter2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"error\": \"invalid_grant\", \"error_description\": \"Issued to another client\"}",
+                "{\"error\": \"Invalid authorization code\"}",
+                "{\"error\": \"invalid_request\", \"error_description\": \"Invalid or expired code parameter.\"}"
+            })
+    void aWrongCodeIsNoProblem(String answer) {
+        remote.wrongCode = answer;
+        LoginAttempt attempt = LoginAttempt.begin("https://app.test", "/", List.of(), 0);
+        var callback = Map.of("code", "guessed", "iss", remote.issuer);
+
+        assertThat(done(provider.redeem(attempt, CALLBACK, callback, InetAddress.getLoopbackAddress()))
+                        .join())
+                .isEmpty();
+        assertThat(provider.problems()).isEmpty();
     }
 
     static Stream<Arguments> wrongClaims() {

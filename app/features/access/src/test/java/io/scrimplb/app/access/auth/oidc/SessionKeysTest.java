@@ -38,7 +38,8 @@ class SessionKeysTest {
                 Optional.of(clientSecret),
                 Optional.empty(),
                 List.of(),
-                Duration.ofHours(1));
+                Duration.ofHours(1),
+                false);
     }
 
     private static SessionKeys keys(String login, String clientSecret, ClusterSecret... secrets) {
@@ -55,6 +56,23 @@ class SessionKeysTest {
                 .isNull();
         assertThat(keys("sso", "other", SECRET).session(cookie, SITE)).isNull();
         assertThat(keys("other", "client", SECRET).session(cookie, SITE)).isNull();
+    }
+
+    @Test
+    void aSessionWithATrustedAddressEndsWithThatTrust() {
+        LoginConfig.Oidc strict = config("client");
+        var trusting = new LoginConfig.Oidc(
+                strict.issuer(),
+                strict.clientId(),
+                strict.clientSecret(),
+                strict.ca(),
+                strict.scopes(),
+                strict.sessionTime(),
+                true);
+        String sealed = Objects.requireNonNull(SessionKeys.of("sso", trusting, List.of(SECRET)))
+                .seal(session, SITE);
+
+        assertThat(keys("sso", "client", SECRET).session(sealed, SITE)).isNull();
     }
 
     @Test

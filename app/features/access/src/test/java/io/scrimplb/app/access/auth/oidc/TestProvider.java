@@ -58,6 +58,12 @@ public final class TestProvider implements AutoCloseable {
     public volatile String clientAuthentication = "client_secret_basic";
     public volatile boolean away;
 
+    /** The body of its 400 for a client that it does not accept. Providers differ here. */
+    public volatile String wrongClient = "{\"error\": \"invalid_client\"}";
+
+    /** The body of its 400 for a code that it does not accept. */
+    public volatile String wrongCode = "{\"error\": \"invalid_grant\"}";
+
     public TestProvider(Clock clock) throws IOException {
         this.clock = clock;
     }
@@ -171,7 +177,7 @@ public final class TestProvider implements AutoCloseable {
         Map<String, String> form =
                 parameters(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
         if (!isClient(exchange.getRequestHeaders().getFirst("Authorization"), form)) {
-            body.put("error", "invalid_client");
+            body.setAll((ObjectNode) Json.parse(wrongClient));
             return 400;
         }
         Grant grant = grants.remove(form.get("code"));
@@ -180,7 +186,7 @@ public final class TestProvider implements AutoCloseable {
         if (grant == null
                 || !challenge.equals(grant.request().get("code_challenge"))
                 || !Objects.equals(form.get("redirect_uri"), grant.request().get("redirect_uri"))) {
-            body.put("error", "invalid_grant");
+            body.setAll((ObjectNode) Json.parse(wrongCode));
             return 400;
         }
         try {
