@@ -43,15 +43,14 @@ public sealed interface LocalTarget {
      *     that file is served for every request
      * @param index the index file names, in the order in which they are tried
      * @param fallback the file to serve if the requested path does not exist, such as {@code /index.html}
-     * @param php the address of php-fpm, either a Unix socket or a host and port. A host name has not been looked up
-     *     yet
+     * @param php empty if scripts are not run
      */
     record Directory(
             Path dir,
             List<String> index,
             Optional<String> fallback,
             boolean listing,
-            Optional<SocketAddress> php,
+            Optional<Php> php,
             AllowedDirs allowed,
             SiteRules rules)
             implements LocalTarget {
@@ -70,9 +69,10 @@ public sealed interface LocalTarget {
             List<Path> paths = new ArrayList<>(List.of(dir));
             paths.addAll(rules.linkTargets());
             rules.internal().forEach(internal -> internal.location().ifPresent(paths::add));
-            if (php.orElse(null) instanceof UnixDomainSocketAddress socket) {
+            if (php.map(Php::address).orElse(null) instanceof UnixDomainSocketAddress socket) {
                 paths.add(socket.getPath());
             }
+            php.flatMap(Php::root).ifPresent(paths::add);
             return paths;
         }
 
@@ -82,6 +82,19 @@ public sealed interface LocalTarget {
             fallback.ifPresent(substitutes::add);
             substitutes.add(LocalContent.PAGE_SUFFIX);
             return new ApplicationOptions.Content(idOf(dir), substitutes, null, php.isPresent());
+        }
+    }
+
+    /**
+     * The php-fpm server of a directory.
+     *
+     * @param address either a Unix socket or a host and port. A host name has not been looked up yet
+     * @param root the path at which the server sees the directory, if that is another one
+     */
+    record Php(SocketAddress address, Optional<Path> root) {
+        /** Returns a server that sees the directory at the same path. */
+        public static Php at(SocketAddress address) {
+            return new Php(address, Optional.empty());
         }
     }
 

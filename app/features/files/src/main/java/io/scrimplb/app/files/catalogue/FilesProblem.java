@@ -69,6 +69,12 @@ public enum FilesProblem implements ProblemCode {
             "The scripts of {name} are not run",
             "Requests for the PHP scripts in {directory} are refused, because PHP is not configured.",
             "To run them, set files.php, or use 'scrimp add' with --php.")),
+    PHP_SCRIPTS_NOT_FOUND(error(
+            Subject.APPLICATION,
+            "PHP does not find the scripts of {name}",
+            "The PHP server finds no script in {directory}, so requests for scripts get 404.",
+            "If php-fpm sees the site at another path, as in a container, set files.php-root to that path. Otherwise,"
+                    + " allow the user of php-fpm to read the directory.")),
     PHP_UNREACHABLE(error(
             Subject.APPLICATION,
             "PHP is not available for {name}",

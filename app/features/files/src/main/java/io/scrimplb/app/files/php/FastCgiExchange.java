@@ -50,11 +50,11 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     private int paddingLeft;
 
     /** @param requestBody the complete body, which this object closes */
-    FastCgiExchange(PhpServer php, LoopCall call, Spool requestBody, InternalRedirect redirect) {
+    FastCgiExchange(PhpServer php, LoopCall call, PhpScript script, Spool requestBody, InternalRedirect redirect) {
         this.php = php;
         this.call = call;
         this.requestBody = requestBody;
-        this.response = new ScriptResponse(php, call, redirect, this::deliver);
+        this.response = new ScriptResponse(php, call, script, redirect, this::deliver);
     }
 
     void start(Map<String, String> variables) {

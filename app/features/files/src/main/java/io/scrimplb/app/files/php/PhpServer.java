@@ -38,6 +38,7 @@ import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,7 @@ public final class PhpServer {
     private final WatchedHosts hosts = new WatchedHosts(InetAddress::getAllByName, (answer, present, port) -> answer);
     private final ApplicationProblem ofConnection;
     private final ApplicationProblem ofUploads;
+    private final ApplicationProblem ofScripts;
 
     /** Limits the rate of log messages, because clients can trigger script errors. */
     private final LogLimiter limiter;
@@ -97,6 +99,7 @@ public final class PhpServer {
         this.limiter = new LogLimiter(log, "messages from the scripts of application " + application);
         this.ofConnection = new ApplicationProblem(application, held);
         this.ofUploads = new ApplicationProblem(application, held);
+        this.ofScripts = new ApplicationProblem(application, held);
     }
 
     /**
@@ -117,7 +120,7 @@ public final class PhpServer {
             ofUploads.clear();
             Map<String, String> variables = CgiVariables.of(request, context, script, bodyBytes);
             if (FastCgiRecords.fits(variables)) {
-                new FastCgiExchange(this, call, body, redirect).start(variables);
+                new FastCgiExchange(this, call, script, body, redirect).start(variables);
             } else {
                 body.close();
                 StatusPage.fail(call, LocalReply.HEAD_TOO_LARGE);
@@ -143,6 +146,16 @@ public final class PhpServer {
         log("refused a request body of more than " + (DEFAULT_BODY_BYTES >> 20)
                 + " MiB; set the 'body-bytes' filter to allow larger bodies");
         call.reply(LocalReply.BODY_TOO_LARGE);
+    }
+
+    /** Records that php-fpm does not find a script which we have just seen on the disk. */
+    void scriptMissing(PhpScript script) {
+        String root = new String(script.root().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        ofScripts.set(FilesProblem.PHP_SCRIPTS_NOT_FOUND.of(arg("directory", root)));
+    }
+
+    void scriptFound() {
+        ofScripts.clear();
     }
 
     void uploadFailed(IOException cause) {
@@ -309,6 +322,6 @@ public final class PhpServer {
     }
 
     public Optional<Problem> problem() {
-        return ofConnection.get().or(ofUploads::get);
+        return ofConnection.get().or(ofScripts::get).or(ofUploads::get);
     }
 }

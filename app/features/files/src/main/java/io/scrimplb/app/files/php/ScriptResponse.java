@@ -8,7 +8,9 @@ import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.LocalReply;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,8 +29,14 @@ final class ScriptResponse {
         FAILED
     }
 
+    /** The bodies of the 404 that PHP itself sends if it cannot open the script. Its log message can be turned off. */
+    private static final List<String> NO_SUCH_SCRIPT = List.of("File not found.\n", "No input file specified.\n");
+
+    private static final int MAX_NO_SUCH_SCRIPT_BYTES = 32;
+
     private final PhpServer php;
     private final LoopCall call;
+    private final PhpScript script;
     private final InternalRedirect redirect;
     private final Spool body;
     private final Runnable progress;
@@ -40,9 +48,10 @@ final class ScriptResponse {
     private boolean redirected;
 
     /** @param progress signals that {@link #deliver} should be invoked again. It runs through {@code call.execute} */
-    ScriptResponse(PhpServer php, LoopCall call, InternalRedirect redirect, Runnable progress) {
+    ScriptResponse(PhpServer php, LoopCall call, PhpScript script, InternalRedirect redirect, Runnable progress) {
         this.php = php;
         this.call = call;
+        this.script = script;
         this.redirect = redirect;
         this.progress = progress;
         this.body = php.newSpool(call, TemporaryFiles.Purpose.OPTIONAL);
@@ -82,6 +91,17 @@ final class ScriptResponse {
                     || List.of(204, 304).contains(head.status())
                     || head.internalRedirect().isPresent();
             bodyLeft = empty ? 0 : head.contentLength();
+            reportWhetherScriptRan(content);
+        }
+    }
+
+    /** @param rest what has arrived with the head. PHP writes its own error page in one piece */
+    private void reportWhetherScriptRan(ByteBuf rest) {
+        if (head.status() != HttpURLConnection.HTTP_NOT_FOUND) {
+            php.scriptFound();
+        } else if (rest.readableBytes() <= MAX_NO_SUCH_SCRIPT_BYTES
+                && NO_SUCH_SCRIPT.contains(rest.toString(StandardCharsets.ISO_8859_1))) {
+            php.scriptMissing(script);
         }
     }
 

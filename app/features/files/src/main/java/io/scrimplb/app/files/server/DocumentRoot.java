@@ -169,9 +169,9 @@ final class DocumentRoot {
         return bytesOf(Path.of("/").resolve(root.relativize(file)));
     }
 
-    /** Returns the root's path, with one character per byte. */
-    String path() {
-        return bytesOf(root);
+    /** Returns the path at which php-fpm sees the root, with one character per byte. */
+    String pathForPhp() {
+        return bytesOf(settings.php().flatMap(LocalTarget.Php::root).orElse(root));
     }
 
     /**

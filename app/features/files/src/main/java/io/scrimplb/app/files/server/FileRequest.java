@@ -115,7 +115,7 @@ final class FileRequest {
             return aboutSubstitute.get();
         }
         if (answer instanceof Resolver.Script script) {
-            PhpScript found = new PhpScript(root.path(), script.file().path(), script.pathInfo());
+            PhpScript found = new PhpScript(root.pathForPhp(), script.file().path(), script.pathInfo());
             return () -> run(found);
         }
         if (answer instanceof Resolver.Refusal refusal) {

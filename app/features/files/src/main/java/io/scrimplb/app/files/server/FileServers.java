@@ -54,8 +54,8 @@ public final class FileServers implements DirectoryServers {
         DiskQueue disk = new DiskQueue(application, diskTimeout);
         Optional<PhpServer> php = directory
                 .php()
-                .map(address ->
-                        new PhpServer(application, address, directory.allowed(), held, disk, temporary, workers));
+                .map(server -> new PhpServer(
+                        application, server.address(), directory.allowed(), held, disk, temporary, workers));
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
         Site site =

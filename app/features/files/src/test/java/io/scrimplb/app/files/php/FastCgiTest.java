@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The test plays php-fpm, so that it decides when each byte comes. The real one is in PhpIT. */
 final class FastCgiTest {
@@ -147,7 +148,7 @@ final class FastCgiTest {
                 List.of("index.php"),
                 Optional.empty(),
                 false,
-                Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", php.getLocalPort())),
+                Optional.of(LocalTarget.Php.at(InetSocketAddress.createUnresolved("127.0.0.1", php.getLocalPort()))),
                 AllowedDirs.ANY,
                 new SiteRules(List.of(), List.of(), internal)));
 
@@ -355,6 +356,53 @@ final class FastCgiTest {
             back.bind(socket);
             await().until(() -> !site.isFailing() && site.problems().isEmpty());
         }
+    }
+
+    @Test
+    void phpInAContainerGetsThePathsThatItSees() throws IOException {
+        var address = InetSocketAddress.createUnresolved("127.0.0.1", php.getLocalPort());
+        port = site.serve(new LocalTarget.Directory(
+                site.root(),
+                List.of("index.php"),
+                Optional.empty(),
+                false,
+                Optional.of(new LocalTarget.Php(address, Optional.of(Path.of("/var/www/html")))),
+                AllowedDirs.ANY,
+                SiteRules.NONE));
+
+        assertThat(variables("GET /config.php/more"))
+                .containsEntry("DOCUMENT_ROOT", "/var/www/html")
+                .containsEntry("SCRIPT_FILENAME", "/var/www/html/config.php")
+                .containsEntry("SCRIPT_NAME", "/config.php");
+    }
+
+    private void answerOneRequest(String output) throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /");
+            try (ScriptRun run = new ScriptRun(php)) {
+                run.finish(output);
+                run.socket.setSoTimeout(PATIENCE_MILLIS);
+                assertThat(run.socket.getInputStream().read()).isEqualTo(-1);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"File not found.", "No input file specified."})
+    void aScriptThatPhpCannotFindIsAProblemUntilOneRuns(String ownWords) throws IOException {
+        String notFound = "Status: 404 Not Found\r\nContent-type: text/html; charset=UTF-8\r\n\r\n";
+        answerOneRequest(notFound + "No such article.\n");
+        assertThat(site.problems()).isEmpty();
+
+        answerOneRequest(notFound + ownWords + "\n");
+        assertThat(site.problems())
+                .singleElement()
+                .asString()
+                .contains(site.root().toRealPath().toString(), "files.php-root");
+        assertThat(site.isFailing()).as("its files are still served").isFalse();
+
+        answerOneRequest("Content-type: text/html\r\n\r\nHello");
+        assertThat(site.problems()).isEmpty();
     }
 
     @Test

@@ -156,7 +156,7 @@ final class PathMappingFuzzTest {
                                 .doesNotContain(TestSite.SECRET);
                     }
                 } else if (answer instanceof Resolver.Script script) {
-                    assertThat(Path.of(root.path() + script.file().path()).toRealPath())
+                    assertThat(Path.of(root.pathForPhp() + script.file().path()).toRealPath())
                             .as(description)
                             .isIn(real.resolve("config.php"), real.resolve("dir.php/run.php"));
                     assertThat(script.file().path() + script.pathInfo())
@@ -191,7 +191,7 @@ final class PathMappingFuzzTest {
                 List.of("index.php", "index.html"),
                 Optional.of(fallbacks.get(random.nextInt(fallbacks.size()))).filter(any -> random.nextBoolean()),
                 random.nextBoolean(),
-                random.nextBoolean() ? Optional.of(new InetSocketAddress(9)) : Optional.empty(),
+                random.nextBoolean() ? Optional.of(LocalTarget.Php.at(new InetSocketAddress(9))) : Optional.empty(),
                 AllowedDirs.ANY,
                 new SiteRules(
                         List.of("uploads"),

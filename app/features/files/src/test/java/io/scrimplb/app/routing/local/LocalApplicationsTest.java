@@ -130,7 +130,7 @@ final class LocalApplicationsTest {
                         List.of("index.php"),
                         Optional.empty(),
                         false,
-                        Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))),
+                        Optional.of(LocalTarget.Php.at(UnixDomainSocketAddress.of(directory.resolve("s")))),
                         AllowedDirs.ANY,
                         SiteRules.NONE)
                 : socket();

@@ -87,7 +87,13 @@ public final class TestSite implements AutoCloseable {
 
     public LocalTarget.Directory settings(Optional<String> fallback, boolean listing, Optional<SocketAddress> php) {
         return new LocalTarget.Directory(
-                root, List.of("index.php", "index.html"), fallback, listing, php, AllowedDirs.ANY, SiteRules.NONE);
+                root,
+                List.of("index.php", "index.html"),
+                fallback,
+                listing,
+                php.map(LocalTarget.Php::at),
+                AllowedDirs.ANY,
+                SiteRules.NONE);
     }
 
     /** Serves it with the defaults, and returns the port. */

@@ -249,6 +249,7 @@ public final class Deploys implements Feature, MembershipEvents {
         Release wanted = new Release(
                 target, request.version().orElse(canary.orElse(record.current()).version()));
         try {
+            ApplicationTarget.checkDeploy(defined.get(0), target);
             return new SwitchDeploy(host, records, defined, wanted, request, Kind.DEPLOY, now);
         } catch (IllegalArgumentException mismatch) {
             throw DeployRefused.because(String.valueOf(mismatch.getMessage()));

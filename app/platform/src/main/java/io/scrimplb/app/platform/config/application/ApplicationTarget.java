@@ -108,4 +108,20 @@ public final class ApplicationTarget {
         NamedEndpoint host = parts.port().isEmpty() ? null : NamedEndpoint.of(target, parts.bareHost());
         return application.withTarget(Integer.parseInt(parts.port().orElse(target)), host);
     }
+
+    /**
+     * Checks that a new deploy to a target would take effect in full.
+     *
+     * @throws IllegalArgumentException if the files would move, but not the scripts
+     */
+    public static void checkDeploy(Application application, String target) {
+        if (application.local().orElse(null) instanceof LocalTarget.Directory files
+                && files.php().flatMap(LocalTarget.Php::root).isPresent()
+                && target.startsWith("/")
+                && !PathText.parse(target).equals(files.dir())) {
+            throw new IllegalArgumentException(application.name()
+                    + " has files.php-root, so PHP would still run the old directory; change 'dir' and 'php-root'"
+                    + " together in its definition");
+        }
+    }
 }

@@ -96,6 +96,11 @@ public final class LocalTargetSchema {
             SOCKET_OR_HOST,
             "Address of php-fpm, which runs the files that end in .php. Default: requests for such files"
                     + " get 404.");
+    static final Key<Path> PHP_ROOT = Key.of(
+            "php-root",
+            DIRECTORY,
+            "Path at which php-fpm sees 'dir', such as /var/www/html in its container. Default: the real path of"
+                    + " 'dir'.");
     static final Key<Boolean> SPA = Key.of(
                     "spa",
                     ScalarTypes.BOOLEAN,
@@ -128,7 +133,8 @@ public final class LocalTargetSchema {
 
     public static final Key<Values> FILES = Key.of(
             "files",
-            ObjectType.withShorthand(DIR, INDEX, FALLBACK, LISTING, PHP, SPA, NO_SCRIPTS_IN, FOLLOW_LINKS, INTERNAL),
+            ObjectType.withShorthand(
+                    DIR, INDEX, FALLBACK, LISTING, PHP, PHP_ROOT, SPA, NO_SCRIPTS_IN, FOLLOW_LINKS, INTERNAL),
             "Serves a directory on this machine instead of forwarding to a port. See [Files, PHP and Unix"
                     + " sockets](../how-to/static-files.md).");
     public static final Key<List<SocketAddress>> ADDRESS = Key.of(
@@ -292,6 +298,10 @@ public final class LocalTargetSchema {
             problems.add(application, ADDRESS, "is a Unix socket, which does not work with protocol udp; use a port");
         }
         if (application.has(FILES)) {
+            application
+                    .find(FILES)
+                    .filter(files -> files.has(PHP_ROOT) && !files.has(PHP))
+                    .ifPresent(files -> problems.add(files, PHP_ROOT, "requires 'php', the address of php-fpm"));
             if (application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTP)) {
                 problems.add(application, ApplicationSchema.PROTOCOL, "must be 'http' when 'files' is set; remove it");
             }
@@ -323,6 +333,8 @@ public final class LocalTargetSchema {
             for (SiteRules.Internal internal : files.find(INTERNAL).orElse(List.of())) {
                 internal.location().ifPresent(path -> checkPath(files, INTERNAL, path, allowed, problems));
             }
+            // php-fpm may be on this machine, where the key would let a file run the scripts of any directory.
+            files.find(PHP_ROOT).ifPresent(path -> checkPath(files, PHP_ROOT, path, allowed, problems));
             SocketAddress php = files.find(PHP).orElse(null);
             if (php instanceof UnixDomainSocketAddress socket) {
                 checkPath(files, PHP, socket.getPath(), allowed, problems);
@@ -376,7 +388,7 @@ public final class LocalTargetSchema {
                         files.need(INDEX),
                         files.need(SPA) && !files.has(FALLBACK) ? Optional.of("/index.html") : files.find(FALLBACK),
                         files.need(LISTING),
-                        files.find(PHP),
+                        files.find(PHP).map(address -> new LocalTarget.Php(address, files.find(PHP_ROOT))),
                         allowed,
                         toRules(files, allowed)));
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
@@ -28,6 +29,26 @@ final class ApplicationTargetTest {
         assertThat(allowed(blog, secrets.toString()).contains(secrets))
                 .as("named by the operator")
                 .isTrue();
+    }
+
+    @Test
+    void aDeployCannotMoveADirectoryThatPhpSeesAtAnotherPath(@TempDir Path sites) throws IOException {
+        String first = sites.resolve("v1").toString();
+        Files.writeString(
+                sites.resolve("a.scrimp.yaml"),
+                "{name: blog, files: {dir: " + first + ", php: 'unix:" + sites + "/php', php-root: " + sites
+                        + "/html}}");
+        Application blog = new ApplicationDirectory(sites, List.of(sites), List.of())
+                .read()
+                .applications()
+                .get(0);
+
+        assertThat(ApplicationTarget.move(blog, first).local().orElseThrow().paths())
+                .contains(sites.resolve("html"));
+        ApplicationTarget.checkDeploy(blog, first);
+        assertThatThrownBy(() ->
+                        ApplicationTarget.checkDeploy(blog, sites.resolve("v2").toString()))
+                .hasMessageContaining("change 'dir' and 'php-root' together");
     }
 
     private static AllowedDirs allowed(Application application, String target) {

@@ -45,6 +45,8 @@ final class LocalTargetSchemaTest {
                     'files': {'dir': '/srv', 'index': '../x'} | must be the name of a file
                     'files': {'dir': '/srv', 'php': '/run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
                     'files': {'dir': '/srv', 'php': 'unix//run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
+                    'files': {'dir': '/srv', 'php-root': '/app'} | files.php-root: requires 'php'
+                    'files': {'dir': '/srv', 'php': 'php:9000', 'php-root': 'app'} | files.php-root: must be a path that begins with /
                     'files': {'dir': '/srv', 'root': '/srv'} | use "dir" in "files"
                     'files': {'dir': '/srv', 'no-scripts-in': '**/uploads'} | without wildcards
                     'files': {'dir': '/srv', 'internal': '/a/../b'} | must be a directory within 'dir'
@@ -106,6 +108,7 @@ final class LocalTargetSchemaTest {
         for (String keys : List.of(
                 "'files': '/etc'",
                 "'files': '@/..'",
+                "'files': {'dir': '@', 'php': 'unix:@/s', 'php-root': '/etc'}",
                 "'files': '@2'",
                 "'files': {'dir': '@', 'follow-links': '/etc'}",
                 "'files': {'dir': '@', 'internal': '/a=@/out'}",
