@@ -6,6 +6,7 @@ import io.scrimplb.io.Json;
 import io.scrimplb.io.UntrustedText;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -27,6 +28,9 @@ final class WebhookRequests {
             Optional<Instant> ended,
             String loadBalancer) {}
 
+    /** ntfy turns a message of 4,096 bytes or more into an attachment. */
+    private static final int MAX_NTFY_BYTES = 4_095;
+
     private WebhookRequests() {}
 
     /**
@@ -40,6 +44,8 @@ final class WebhookRequests {
         return switch (webhook.format()) {
             case JSON -> json(request, message, sender);
             case NTFY -> ntfy(request, message);
+            case DISCORD -> post(request, ChatMessages.forDiscord(message.text()));
+            case SLACK -> post(request, ChatMessages.forSlack(message.text()));
         };
     }
 
@@ -58,6 +64,10 @@ final class WebhookRequests {
                 message.began(),
                 message.ended().map(time -> time.truncatedTo(ChronoUnit.MILLIS)),
                 sender);
+        return post(request, body);
+    }
+
+    private static HttpRequest post(HttpRequest.Builder request, Object body) {
         return request.header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofString(Json.text(body)))
                 .build();
@@ -76,7 +86,15 @@ final class WebhookRequests {
                             case UNKNOWN, CHANGED -> "grey_question";
                             case SOLVED, MAINTENANCE -> over ? "white_check_mark" : "rotating_light";
                         })
-                .POST(BodyPublishers.ofString(message.text()))
+                .POST(BodyPublishers.ofString(fittingNtfy(message.text())))
                 .build();
+    }
+
+    private static String fittingNtfy(String text) {
+        String fitting = UntrustedText.shorten(text, MAX_NTFY_BYTES);
+        while (fitting.getBytes(StandardCharsets.UTF_8).length > MAX_NTFY_BYTES) {
+            fitting = UntrustedText.shorten(fitting, fitting.length() - 1);
+        }
+        return fitting;
     }
 }

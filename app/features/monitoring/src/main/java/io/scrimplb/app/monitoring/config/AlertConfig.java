@@ -3,7 +3,9 @@ package io.scrimplb.app.monitoring.config;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The alert settings.
@@ -23,13 +25,32 @@ public record AlertConfig(Duration after, List<Webhook> webhooks) {
      * @param url may contain a secret, so it must not be logged
      * @param token the token for the {@code Authorization: Bearer} header
      */
-    public record Webhook(URI url, Format format, Optional<String> token) {}
+    public record Webhook(URI url, Format format, Optional<String> token) {
+        private static final Pattern DISCORD = Pattern.compile("([a-z]+\\.)?discord(app)?\\.com/api/.*");
+
+        /** Slack's workflows have other paths, and take any fields as variables. */
+        private static final Pattern SLACK = Pattern.compile("hooks\\.slack(-gov)?\\.com/services/.*");
+
+        /** Discord refuses the general JSON, and Slack finds commands in it, so their URLs imply their formats. */
+        public Webhook {
+            String place = (url.getHost() + url.getPath()).toLowerCase(Locale.ROOT);
+            if (format == Format.JSON && DISCORD.matcher(place).matches()) {
+                format = place.endsWith("/slack") ? Format.SLACK : Format.DISCORD;
+            } else if (format == Format.JSON && SLACK.matcher(place).matches()) {
+                format = Format.SLACK;
+            }
+        }
+    }
 
     /** The message format of a webhook. */
     public enum Format {
         /** A JSON object. */
         JSON,
         /** Plain text with the headers that ntfy expects. */
-        NTFY
+        NTFY,
+        /** A message for a channel of Discord. */
+        DISCORD,
+        /** A message for a channel of Slack, or of a service that accepts Slack's webhooks. */
+        SLACK
     }
 }

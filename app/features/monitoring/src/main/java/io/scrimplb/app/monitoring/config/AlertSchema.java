@@ -18,8 +18,8 @@ public final class AlertSchema implements ConfigSection {
                             "format",
                             ScalarTypes.choice("format", AlertConfig.Format.class),
                             "Format of the alerts. 'json' sends a JSON object. 'ntfy' sends plain text to an"
-                                    + " ntfy topic, for push"
-                                    + " notifications on phones.")
+                                    + " ntfy topic, for push notifications on phones. 'discord' and 'slack' send a"
+                                    + " chat message, and are chosen automatically for the URLs of those services.")
                     .defaultsTo("json"),
             Key.of(
                             "token",
