@@ -32,7 +32,6 @@ final class RoleCommands {
                 "",
                 "Examples:  scrimp lb --app blog=3000,blog.example.com --acme",
                 "           scrimp lb --docker --acme",
-                "           scrimp lb -c /etc/scrimplb/scrimp.json",
                 "           scrimp lb --join INVITATION      (from 'scrimp invite --role lb')",
                 "           scrimp lb --replace");
         ConfigFlags flags = new ConfigFlags(spec)

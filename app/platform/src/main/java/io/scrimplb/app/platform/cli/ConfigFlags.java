@@ -66,12 +66,11 @@ public final class ConfigFlags {
                 "EMAIL",
                 "",
                 Overrides::parseAcme,
-                "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
-                        + " this flag, you accept the CA's terms of service. Let's Encrypt needs no EMAIL");
+                "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. With this flag, you accept the CA's terms of service");
         wildcards = CommandSpecs.repeatable(
                 command,
                 "DOMAIN",
-                "With --acme, gets a certificate for *.DOMAIN through one NS record at any DNS provider. Uses port 53. Repeatable",
+                "With --acme, gets *.DOMAIN through one NS record at any DNS provider. Uses port 53. Repeatable",
                 Overrides::parseWildcard,
                 "--wildcard");
         return this;
