@@ -57,7 +57,7 @@ final class ChallengeServer implements AutoCloseable {
                 closed ? List.of() : addresses.stream().limit(MAX_ADDRESSES).toList();
         for (InetAddress open : List.copyOf(servers.keySet())) {
             if (!wanted.contains(open)) {
-                servers.remove(open).close();
+                Objects.requireNonNull(servers.remove(open)).close();
             }
         }
         Optional<Problem> problem = Optional.empty();
