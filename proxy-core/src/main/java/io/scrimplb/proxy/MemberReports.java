@@ -215,14 +215,14 @@ public final class MemberReports {
     }
 
     /**
-     * Probes a member's standby endpoints (weight 0), which get no regular traffic to reveal faults. Endpoints that
+     * Probes the endpoints to which a member wants to switch, which may get no traffic to reveal faults. Endpoints that
      * have already accepted a connection are skipped. The results appear later in {@link #usage}.
      *
      * @param upstreams the names of the upstreams to test
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
-                .filter(endpoint -> endpoint.weight() == 0 && upstreams.contains(upstreamOf(endpoint)))
+                .filter(endpoint -> upstreams.contains(upstreamOf(endpoint)))
                 .filter(endpoint -> !endpoint.state().health().ejection().wasConnected()
                         && !endpoint.state().health().isHeld())
                 .filter(endpoint -> !loops.dialer().lacksTunnel(endpoint.address()))

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,6 +66,11 @@ public final class Rollouts {
 
         /** Returns what keeps all of a version's endpoints from serving, as seen from this load balancer. */
         Outage outage(String application, ApplicationVersion version);
+
+        /** Like {@link #outage}, but may be called between two ticks. */
+        default Outage presentOutage(String application, ApplicationVersion version) {
+            return outage(application, version);
+        }
 
         /** Returns whether a backend holds the application's requests, because it is deploying or waking it. */
         boolean isHeld(String application);
@@ -265,19 +271,50 @@ public final class Rollouts {
     public List<Entry> decide(
             String application, RolloutAction action, String version, String who, boolean dryRun, Instant now)
             throws RolloutAction.Refused {
+        Rollout rollout = rolloutToDecide(application);
+        RolloutPlan before = rollout.plan();
+        return rollout.decide(action, entry(application, before, version), who, dryRun, now)
+                .changesSince(before);
+    }
+
+    /**
+     * Checks that a decision would not move all requests from a version that works to versions that are known not to.
+     * The parameters are those of {@link #decide}.
+     */
+    public void checkTarget(String application, RolloutAction action, String version, Traffic traffic, Instant now)
+            throws RolloutAction.Refused {
+        Rollout rollout = rolloutToDecide(application);
+        RolloutPlan before = rollout.plan();
+        List<ApplicationVersion> next = rollout.decide(action, entry(application, before, version), "", true, now)
+                .serving();
+        Predicate<ApplicationVersion> mayWork =
+                served -> traffic.presentOutage(application, served).compareTo(Outage.FAILED) < 0;
+        if (!next.isEmpty()
+                && next.stream().noneMatch(mayWork)
+                && before.serving().stream().anyMatch(mayWork)) {
+            boolean drained = traffic.presentOutage(application, next.get(0)) == Outage.DRAINED;
+            throw new RolloutAction.Refused("version " + next.get(0) + " of " + application + " is "
+                    + (drained ? "drained" : "not healthy") + ", so nothing was changed; scrimp status "
+                    + QuotedText.forShell(application) + " shows why. Try again when it is ready for requests");
+        }
+    }
+
+    private Rollout rolloutToDecide(String application) throws RolloutAction.Refused {
         Rollout rollout = known.get(application);
         if (rollout == null || rollout.plan().versions().isEmpty()) {
             throw new RolloutAction.Refused(
                     application + " has no endpoint with a version; set 'version' in the application's definition");
         }
-        RolloutPlan before = rollout.plan();
-        Entry entry = before.entry(ApplicationVersion.of(application, version))
+        return rollout;
+    }
+
+    private static Entry entry(String application, RolloutPlan plan, String version) throws RolloutAction.Refused {
+        return plan.entry(ApplicationVersion.of(application, version))
                 .orElseThrow(() -> new RolloutAction.Refused(application + " has no endpoint with that version; it has "
-                        + before.versions().stream()
+                        + plan.versions().stream()
                                 .limit(RolloutPlanner.MAX_VERSIONS)
                                 .map(candidate -> candidate.version().toString())
                                 .collect(Collectors.joining(", "))));
-        return rollout.decide(action, entry, who, dryRun, now).changesSince(before);
     }
 
     public RolloutStatus status(String application) {

@@ -213,10 +213,16 @@ final class VersionHistoryTest {
         private void promote(String version) {
             Balancer balancer = site.at(fleet.randomHost());
             Set<String> before = balancer.admits();
-            if (isDefined(version)) {
+            if (!isDefined(version)) {
+                return;
+            }
+            if (decide(balancer, VersionedSite.APP, RolloutAction.PROMOTE, version)) {
                 rules.promoted(version);
-                decide(balancer, VersionedSite.APP, RolloutAction.PROMOTE, version);
                 rules.succeeded(before, version);
+            } else {
+                assertThat(site.machines)
+                        .as("machines of the refused %s", version)
+                        .noneMatch(machine -> version.equals(machine.version) && machine.isHealthy());
             }
         }
 

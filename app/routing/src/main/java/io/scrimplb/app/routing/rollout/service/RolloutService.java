@@ -285,6 +285,12 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         CompletableFuture<Decided> decided = new CompletableFuture<>();
         return control.change(registry -> {
                     try {
+                        rollouts.checkTarget(
+                                application,
+                                action,
+                                version,
+                                meter,
+                                roster.clock().instant());
                         List<RolloutPlan.Entry> changes = rollouts.decide(
                                 application,
                                 action,

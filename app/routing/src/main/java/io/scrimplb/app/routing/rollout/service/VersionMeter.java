@@ -107,6 +107,14 @@ public final class VersionMeter implements Rollouts.Traffic {
                 .orElse(Outage.NONE);
     }
 
+    @Override
+    public Outage presentOutage(String application, ApplicationVersion version) {
+        Outage outage = outage(application, version);
+        // The next tick must take its own readings.
+        tick = null;
+        return outage;
+    }
+
     private static Outage outage(UpstreamCondition.OfEndpoint endpoint) {
         Set<EndpointFact> facts = endpoint.facts().keySet();
         if (facts.contains(EndpointFact.DRAINING) || facts.contains(EndpointFact.DISABLED)) {
