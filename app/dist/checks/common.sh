@@ -86,10 +86,10 @@ make_network() {
   ip -n "$1" link set lo up
 }
 
-# start_load NETWORK URL: sends requests, each on a new connection, until end_load.
+# start_load NETWORK URL [OPTION...]: sends requests, each on a new connection, until end_load.
 start_load() {
   rm -f "$work"/load.*
-  in_network "$1" python3 "$checks/load.py" "$2" "$work/load" &
+  in_network "$1" python3 "$checks/load.py" "$2" "$work/load" "${@:3}" &
   load=$!
   await "the first answers of $2" test -e "$work/load.started"
 }

@@ -24,6 +24,7 @@ check_compose() {
   check_compose_backup
   check_compose_ready_images
   check_compose_second_machine
+  check_container_deploys
   check_compose_survival
   check_compose_upgrade
   check_console_tasks
@@ -85,7 +86,7 @@ END
 select_native_image() {
   local checkout=$work/server/root/home/admin/scrimp-lb
   cp "$executable" "$checkout/scrimp"
-  cp "$docker"/{entry,make-root,with-secret} "$checkout"
+  cp "$docker"/{entry,make-root,on-host,with-secret} "$checkout"
   cp "$docker/Dockerfile.native" "$checkout/app/dist/docker/Dockerfile"
 }
 
@@ -139,8 +140,6 @@ END
 # type_on MACHINE COMMANDS: runs them in the reader's shell, and prints their output.
 type_on() {
   cat >"$work/$1/root/home/admin/steps" <<END
-shopt -s expand_aliases
-$(grep '^alias ' "$docs/$compose_guide")
 [[ ! -d $compose_directory ]] || cd $compose_directory
 git() { echo 'LABEL newer=yes' >>Dockerfile; }
 ssh() { cat >~/sent; }
@@ -419,7 +418,7 @@ check_compose_ready_images() {
   on home chown -R admin $compose_directory
   quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide 'Build on' | sed "s|/amd64|/$(dpkg --print-architecture)|")"
   quietly on home docker load <"$work/server/root/home/admin/sent"
-  quietly type_on home 'docker network create web; docker compose up -d; scrimp status; docker compose down --volumes'
+  quietly type_on home 'docker network create web; docker compose up -d; docker compose exec lb scrimp status; docker compose down --volumes'
 
   printf 'version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: "127.0.0.1:5000"}\n' "$work/registry" >"$work/registry.yaml"
   nsenter --net=/run/netns/home docker-registry serve "$work/registry.yaml" &>/dev/null &
@@ -428,7 +427,7 @@ check_compose_ready_images() {
   await "the push of the image" on home docker push "$image"
   quietly on home docker rmi scrimp-lb "$image"
   quietly type_on home "$(commands_of $compose_guide 'Use the image' | sed "s|=.*/REPOSITORY|=$image|")
-    scrimp status; docker compose down --volumes"
+    docker compose exec lb scrimp status; docker compose down --volumes"
   kill $registry
   rm -r "$work/home/root/home/admin/scrimp-lb"
   say "Compose starts a loaded image, and pulls the image of a release, without building"

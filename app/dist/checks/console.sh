@@ -4,6 +4,15 @@
 
 # The part 'console' does only what the tasks need from the earlier checks.
 check_console() {
+  build_image_from_jar
+  follow_compose IPv6
+  check_console_tasks
+  shut_down home
+  shut_down server
+  ip -n internet link delete server
+}
+
+build_image_from_jar() {
   local jar=$top/app/target/scrimp-proxy.jar
   [[ -f $jar ]] || missing "there is no $jar; run: mvn -Pjar-only package"
   make_compose_machines
@@ -14,11 +23,6 @@ check_console() {
   kill "$sampler"
   quietly on home docker load <"$work/server/root/home/admin/sent"
   say "the image is ready"
-  follow_compose IPv6
-  check_console_tasks
-  shut_down home
-  shut_down server
-  ip -n internet link delete server
 }
 
 check_console_tasks() {

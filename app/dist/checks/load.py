@@ -1,9 +1,12 @@
-"""Usage: load.py URL PREFIX. Sends up to 200 requests a second, each on a new connection.
+"""Usage: load.py URL PREFIX [--post] [--address IP]. Sends up to 200 requests a second, each on a new connection.
 
 Creates PREFIX.started after the first 100 requests. When PREFIX.stop appears, sends 100 more, writes PREFIX.result and
 ends, with exit code 1 if a request has failed.
 """
+import argparse
 import http.client
+import socket
+import ssl
 import sys
 import threading
 import time
@@ -11,8 +14,16 @@ import urllib.parse
 from collections import Counter
 from pathlib import Path
 
-url = urllib.parse.urlsplit(sys.argv[1])
-prefix = sys.argv[2]
+parser = argparse.ArgumentParser()
+parser.add_argument("url", type=urllib.parse.urlsplit)
+parser.add_argument("prefix")
+parser.add_argument("--post", action="store_true")
+parser.add_argument("--address", help="uses HTTPS at this address, without checking the certificate")
+options = parser.parse_args()
+url, prefix = options.url, options.prefix
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+tls.check_hostname = False
+tls.verify_mode = ssl.CERT_NONE
 outcomes = []
 done = threading.Event()
 
@@ -20,7 +31,9 @@ done = threading.Event()
 def request():
     connection = http.client.HTTPConnection(url.netloc, timeout=120)
     try:
-        connection.request("GET", url.path)
+        if options.address:
+            connection.sock = tls.wrap_socket(socket.create_connection((options.address, 443), 120), server_hostname=url.netloc)
+        connection.request("POST" if options.post else "GET", url.path, b"order" if options.post else None)
         response = connection.getresponse()
         if response.read().startswith(b"Hello") and response.status == 200:
             return "ok"

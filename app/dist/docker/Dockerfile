@@ -47,6 +47,7 @@ COPY --from=runtime /out/root /
 COPY --from=runtime /out/native /usr/java/packages/lib
 COPY --from=runtime --chmod=0644 /out/scrimp-proxy.jar /usr/share/scrimplb/scrimp-proxy.jar
 COPY --chmod=0755 app/dist/scrimp app/dist/docker/with-secret /usr/bin/
+COPY --chmod=0755 app/dist/docker/on-host /usr/share/scrimplb/
 # It comes before /usr/bin/scrimp in the PATH, also for the health check and for 'docker exec'.
 COPY --chmod=0755 app/dist/docker/entry /usr/local/bin/scrimp
 ENV PATH=/usr/local/bin:/usr/bin JAVA_HOME=/opt/java LANG=C.UTF-8

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.announce;
 
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.deploy.Service;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
@@ -50,6 +51,11 @@ public interface ApplicationSource extends AutoCloseable {
      * Returns a service that stops and starts an application's containers, or empty if this source has no containers.
      */
     default Optional<Service> containers(String application) {
+        return Optional.empty();
+    }
+
+    /** Returns the containers whose labels define an application, or empty if this source has no containers. */
+    default Optional<LabelledContainers> labelled(String application) {
         return Optional.empty();
     }
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.announce;
 
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.deploy.Service;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
@@ -60,6 +61,11 @@ final class ContainerApplications implements ApplicationSource {
     @Override
     public Optional<Service> containers(String application) {
         return Optional.of(ContainerService.labelled(watcher, application));
+    }
+
+    @Override
+    public Optional<LabelledContainers> labelled(String application) {
+        return Optional.of(new LabelledContainers(watcher, application));
     }
 
     @Override

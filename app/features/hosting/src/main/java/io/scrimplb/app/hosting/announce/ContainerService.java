@@ -1,7 +1,9 @@
 package io.scrimplb.app.hosting.announce;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.hosting.containers.ContainerName;
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.hosting.deploy.Service;
 import io.scrimplb.io.IoErrorText;
@@ -36,7 +38,12 @@ final class ContainerService implements Service {
         return new ContainerService(
                 watcher,
                 () -> "containers of " + watcher.firstApplicationWithContainersOf(application),
-                () -> watcher.containersOf(application));
+                () ->
+                        ContainerName.preferred(
+                                        new LabelledContainers(watcher, application).defining(), Container::name)
+                                .stream()
+                                .map(Container::id)
+                                .toList());
     }
 
     /** Controls whichever containers have these names at the time. */
@@ -106,9 +113,8 @@ final class ContainerService implements Service {
     }
 
     private CompletableFuture<List<JsonNode>> inspect(List<String> ids) {
-        List<CompletableFuture<JsonNode>> answers = ids.stream()
-                .map(id -> watcher.engine().get("/containers/" + id + "/json"))
-                .toList();
+        List<CompletableFuture<JsonNode>> answers =
+                ids.stream().map(id -> watcher.engine().inspect(id)).toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> answers.stream().map(CompletableFuture::join).toList());
     }
@@ -119,7 +125,9 @@ final class ContainerService implements Service {
         return CompletableFuture.allOf(ids.stream().map(action).toArray(CompletableFuture<?>[]::new))
                 // Inspect the containers now instead of waiting for the engine's change event, which can be slow to
                 // arrive. Client requests may be queued until we notice that a container has started.
-                .whenComplete((done, failure) -> watcher.refresh(ids))
+                .whenComplete((done, failure) -> {
+                    var unused = watcher.refresh(ids);
+                })
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         new IOException("the container engine failed to " + verb + " its container ("
                                 + IoErrorText.text(Objects.requireNonNullElse(failure.getCause(), failure)) + ")")));

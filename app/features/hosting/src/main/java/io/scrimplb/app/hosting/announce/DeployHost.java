@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.announce;
 
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.deploy.ApplicationHost;
 import io.scrimplb.app.hosting.deploy.Overlay;
 import io.scrimplb.app.hosting.deploy.Service;
@@ -57,6 +58,11 @@ final class DeployHost implements ApplicationHost {
                 .source(application)
                 .flatMap(source -> source.containers(application))
                 .or(() -> offered.namedContainers(application));
+    }
+
+    @Override
+    public Optional<LabelledContainers> labelled(String application) {
+        return announcer.source(application).flatMap(source -> source.labelled(application));
     }
 
     /** Returns an application's systemd unit, which labels cannot set, or else its containers. */

@@ -233,7 +233,9 @@ final class OfferedApplications {
                     others.add(definition);
                 } else if (isIdleContainer(definition) && byName.containsKey(name)) {
                     // A deploy or a wake-up must not wait for a container that was left behind.
-                    others.add(definition);
+                    if (overlay.admitsIdle(definition)) {
+                        others.add(definition);
+                    }
                 } else {
                     byName.computeIfAbsent(name, unused -> new ArrayList<>()).add(definition);
                 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.hosting.deploy.ContainerAction;
 import io.scrimplb.app.hosting.deploy.DeployRefused;
 import io.scrimplb.app.hosting.deploy.DeployRequest;
 import io.scrimplb.app.hosting.deploy.DeployStatus;
@@ -20,6 +21,7 @@ import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.api.Decision;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,6 +38,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
 public final class DeployResources {
@@ -47,8 +51,15 @@ public final class DeployResources {
      */
     private static final Duration WAIT = Duration.ofSeconds(15);
 
-    private static final Set<String> FIELDS =
-            Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams", "restart-containers");
+    private static final Set<String> FIELDS = Set.of(
+            "to",
+            "version",
+            "canary",
+            "timeout",
+            "drain-timeout",
+            "wait-for-streams",
+            "restart-containers",
+            "containers");
 
     /** The allowed range for the timeout of a deploy step. */
     public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
@@ -72,6 +83,11 @@ public final class DeployResources {
     public List<Resource> resources() {
         return List.of(
                 new Resource("GET", DEPLOYS, Access.READ, request -> applications()),
+                new Resource(
+                        "GET",
+                        DEPLOYS + "/{name}",
+                        Access.OPERATE,
+                        request -> answer(deploys.survey(request.variable("name")), DeployResources::ok)),
                 new Resource("POST", DEPLOYS + "/{name}", Access.OPERATE, this::begin),
                 new Resource("POST", DEPLOYS + "/{name}/renew", Access.OPERATE, this::renew),
                 new Resource("POST", DEPLOYS + "/{name}/promote", Access.OPERATE, request -> decide(request, true)),
@@ -85,9 +101,11 @@ public final class DeployResources {
     private Reply begin(AdminRequest request) throws IOException {
         JsonNode body;
         DeployRequest wanted;
+        Optional<ContainerAction> action;
         try {
             body = Json.parse(request.body());
             wanted = read(body);
+            action = actionOf(body);
         } catch (JsonProcessingException notJson) {
             return Reply.text(400, "the body is not JSON");
         } catch (BadValueException bad) {
@@ -101,20 +119,53 @@ public final class DeployResources {
         }
         String name = request.variable("name");
         Change change = Change.ofApplication(Change.Kind.DEPLOYMENT, name, "deploy started")
-                .withDetail(describe(wanted));
+                .withDetail(describe(wanted, action));
         return answer(
-                body.path("restart-containers").asBoolean()
-                        ? deploys.restartContainers(name, wanted)
-                        : deploys.begin(name, wanted),
+                action.isPresent()
+                        ? deploys.begin(name, action.get(), wanted)
+                        : body.path("restart-containers").asBoolean()
+                                ? deploys.restartContainers(name, wanted)
+                                : deploys.begin(name, wanted),
                 status -> ok(status).withChangeIf(status.state() != DeployStatus.State.FAILED, change));
     }
 
-    private static String describe(DeployRequest deploy) {
+    private static String describe(DeployRequest deploy, Optional<ContainerAction> action) {
         List<String> parts = new ArrayList<>();
-        parts.add(deploy.target().map(target -> "to " + target).orElse("a restart"));
+        parts.add(action.map(DeployResources::describe)
+                .or(() -> deploy.target().map(target -> "to " + target))
+                .orElse("a restart"));
         deploy.version().ifPresent(version -> parts.add("version " + version));
         deploy.canary().ifPresent(percent -> parts.add("canary " + percent + "%"));
         return String.join(", ", parts);
+    }
+
+    private static String describe(ContainerAction action) {
+        return switch (action) {
+            case REPLACE, REPLACE_IN_PLACE -> "new containers";
+            case RESIZE_CANARY -> "another share";
+            case PROMOTE -> "a promotion";
+            case ROLL_BACK -> "a rollback";
+        };
+    }
+
+    private static Optional<ContainerAction> actionOf(JsonNode body) throws BadValueException {
+        if (!body.has("containers")) {
+            return Optional.empty();
+        }
+        ContainerAction action = Stream.of(ContainerAction.values())
+                .filter(candidate ->
+                        KebabCase.of(candidate).equals(body.path("containers").asText()))
+                .findFirst()
+                .orElseThrow(() -> new BadValueException("'containers' must be one of "
+                        + Stream.of(ContainerAction.values()).map(KebabCase::of).collect(Collectors.joining(", "))));
+        if (body.has("to") || body.has("restart-containers")) {
+            throw new BadValueException("'containers' cannot be combined with 'to' or 'restart-containers'");
+        }
+        if (action != ContainerAction.REPLACE && body.has("canary") != (action == ContainerAction.RESIZE_CANARY)) {
+            throw new BadValueException(
+                    "'canary' is required for resize-canary, and otherwise allowed only for replace");
+        }
+        return Optional.of(action);
     }
 
     /**
@@ -142,8 +193,8 @@ public final class DeployResources {
             throw new BadValueException(
                     "the body must be an object with only these fields: " + String.join(", ", new TreeSet<>(FIELDS)));
         }
-        if (!body.has("to") && (body.has("version") || body.has("canary"))) {
-            throw new BadValueException("'version' and 'canary' require 'to'");
+        if (!body.has("to") && (body.has("version") || (body.has("canary") && !body.has("containers")))) {
+            throw new BadValueException("'version' requires 'to', and 'canary' requires 'to' or 'containers'");
         }
         return new DeployRequest(
                 Optional.ofNullable(body.get("to")).map(to -> ApplicationTarget.parse(to.asText())),
@@ -202,8 +253,7 @@ public final class DeployResources {
                 : ok(new Decision(result, status.warnings()));
     }
 
-    private static Reply answer(CompletableFuture<DeployStatus> result, Function<DeployStatus, Reply> reply)
-            throws IOException {
+    private static <T> Reply answer(CompletableFuture<T> result, Function<T, Reply> reply) throws IOException {
         try {
             return reply.apply(TimeLimit.await(result, WAIT));
         } catch (ExecutionException e) {
@@ -212,6 +262,9 @@ public final class DeployResources {
             }
             if (e.getCause() instanceof RejectedExecutionException) {
                 return Reply.text(503, "this process is shutting down; try again");
+            }
+            if (e.getCause() instanceof IOException engine) {
+                return Reply.text(503, String.valueOf(engine.getMessage()));
             }
             throw new IOException(e);
         } catch (TimeoutException e) {

@@ -3,7 +3,10 @@ package io.scrimplb.app.hosting.cli;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.api.DeployResources;
+import io.scrimplb.app.hosting.deploy.ContainerAction;
+import io.scrimplb.app.hosting.deploy.ContainerSurvey;
 import io.scrimplb.app.hosting.deploy.DeployRequest;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.platform.cli.AdminClient;
@@ -19,6 +22,7 @@ import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,6 +33,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -49,16 +54,17 @@ public final class DeployCommand {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "deploy",
-                "Restarts an application, or moves it to a new port, without losing a request.\nRun it on"
-                        + " the application's machine. If you specify a restart command, requests wait while that"
-                        + " command runs. With --to, requests move to the new target once the target is healthy.",
+                "Replaces or restarts an application without losing a request.\nRun it on the application's machine."
+                        + " With 'docker compose up -d', 'docker run' or --to, requests move to the new version once it is"
+                        + " healthy. With any other command, requests wait while it runs.",
                 "",
-                "Example:  scrimp deploy blog -- systemctl restart blog",
+                "Example:  scrimp deploy shop -- docker compose up -d --pull always",
+                "          scrimp deploy blog -- systemctl restart blog",
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
                 "          scrimp deploy blog --rollback",
                 "Exits with 0 if the application is serving and you can stop the old target,",
-                "or with 1 if the application is unhealthy (the old target stays in use). If the",
-                "restart command fails, its exit code is returned.");
+                "or with 1 if the application is unhealthy (the old target stays in use). If your",
+                "command fails, its exit code is returned.");
         spec.usageMessage().abbreviateSynopsis(true);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<String> application = CommandSpecs.argument(spec, "APP", "Name of the application");
@@ -67,7 +73,8 @@ public final class DeployCommand {
                 .arity("0..*")
                 .paramLabel("COMMAND")
                 .type(String[].class)
-                .description("Command that restarts the application, given after --. Containers need none")
+                .description(
+                        "Command that starts the new version, given after --. Without it, containers are restarted")
                 .build();
         spec.addPositional(command);
         // Each of these options is sent as a request field of the same name.
@@ -84,7 +91,7 @@ public final class DeployCommand {
                 spec,
                 "--canary",
                 "PERCENT",
-                "With --to: sends only this share of the clients to the new target",
+                "Sends only this share of the clients to the new target or container",
                 ScalarTypes.PERCENT));
         options.add(option(
                 spec,
@@ -100,14 +107,20 @@ public final class DeployCommand {
                 "How long to wait for requests in flight. Default: " + DeployRequest.DRAIN_TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         OptionSpec streams = OptionSpec.builder("--wait-for-streams")
-                .description("With --to: waits for WebSockets too")
+                .description("Waits for the WebSockets of the old target or container too")
                 .build();
         spec.addOption(streams);
         options.add(streams);
+        BooleanSupplier sideBySide = CommandSpecs.flag(
+                spec,
+                "Starts the new container beside the old one, even if they share a volume or the command is a script",
+                "--side-by-side");
+        BooleanSupplier inPlace =
+                CommandSpecs.flag(spec, "Stops the old container first, while requests wait", "--in-place");
         BooleanSupplier promote =
                 CommandSpecs.flag(spec, "Sends all requests to the canary or waiting version", "--promote");
-        BooleanSupplier rollback =
-                CommandSpecs.flag(spec, "Returns to the previous version, if it still runs", "--rollback");
+        BooleanSupplier rollback = CommandSpecs.flag(
+                spec, "Returns to the previous container, or to the previous target if it still runs", "--rollback");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
         return CommandSpecs.setAction(spec, () -> {
@@ -116,23 +129,45 @@ public final class DeployCommand {
             if (promote.getAsBoolean() || rollback.getAsBoolean()) {
                 String flag = promote.getAsBoolean() ? "--promote" : "--rollback";
                 CommandSpecs.refuseTogether(spec, "--promote", "--rollback");
-                CommandSpecs.refuseTogether(
-                        spec, flag, "--to", "--canary", "--timeout", "--drain-timeout", "--wait-for-streams");
+                CommandSpecs.refuseTogether(spec, flag, "--to", "--canary", "--side-by-side", "--in-place");
                 if (!program.isEmpty()) {
                     throw new ParameterException(
                             spec.commandLine(), flag + " takes no command; name a version with --version");
                 }
-                RolloutAction action = promote.getAsBoolean() ? RolloutAction.PROMOTE : RolloutAction.ROLL_BACK;
+                LoadedConfig loaded = context.locate(flags);
                 Optional<String> version = CommandSpecs.value(spec.findOption("--version"));
-                return new VersionCommands(context)
-                        .decide(action, context.locate(flags), name, version, dryRun.getAsBoolean());
+                ContainerAction wanted = promote.getAsBoolean() ? ContainerAction.PROMOTE : ContainerAction.ROLL_BACK;
+                Optional<AdminClient> owner = version.isPresent() || dryRun.getAsBoolean()
+                        ? Optional.empty()
+                        : processFor(wanted, name, loaded);
+                if (owner.isPresent()) {
+                    return deploy(
+                            owner.get(),
+                            name,
+                            fields(options).put("containers", KebabCase.of(wanted)),
+                            CommandRunner.of(context),
+                            List.of());
+                }
+                CommandSpecs.refuseTogether(spec, flag, "--timeout", "--drain-timeout", "--wait-for-streams");
+                RolloutAction action = promote.getAsBoolean() ? RolloutAction.PROMOTE : RolloutAction.ROLL_BACK;
+                return new VersionCommands(context).decide(action, loaded, name, version, dryRun.getAsBoolean());
             }
             if (dryRun.getAsBoolean()) {
                 throw new ParameterException(spec.commandLine(), "use --dry-run with --promote or --rollback");
             }
+            CommandSpecs.refuseTogether(spec, "--side-by-side", "--in-place");
+            CommandSpecs.refuseTogether(spec, "--in-place", "--canary");
+            DeployPlan.Choice choice = sideBySide.getAsBoolean()
+                    ? DeployPlan.Choice.SIDE_BY_SIDE
+                    : inPlace.getAsBoolean() ? DeployPlan.Choice.IN_PLACE : DeployPlan.Choice.NONE;
+            if (program.isEmpty() && choice != DeployPlan.Choice.NONE) {
+                throw new ParameterException(spec.commandLine(), "use --side-by-side and --in-place with '-- COMMAND'");
+            }
             ObjectNode body = request(spec, options, program);
-
-            return deploy(processOf(name, context.locate(flags)), name, body, program);
+            AdminClient process = processOf(name, context.locate(flags));
+            return program.isEmpty()
+                    ? deploy(process, name, body, CommandRunner.of(context), List.of())
+                    : deploy(process, name, body, program, choice);
         });
     }
 
@@ -141,7 +176,7 @@ public final class DeployCommand {
         return CommandSpecs.text(spec, flag, label, description, type::parseFlag);
     }
 
-    private static ObjectNode request(CommandSpec spec, List<OptionSpec> options, List<String> program) {
+    private static ObjectNode fields(List<OptionSpec> options) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         for (OptionSpec option : options) {
             Object value = option.getValue();
@@ -149,9 +184,11 @@ public final class DeployCommand {
                 body.put(option.longestName().substring(2), value.toString());
             }
         }
-        if (program.isEmpty() && !body.has("to")) {
-            body.put("restart-containers", true);
-        }
+        return body;
+    }
+
+    private static ObjectNode request(CommandSpec spec, List<OptionSpec> options, List<String> program) {
+        ObjectNode body = fields(options);
         if (!program.isEmpty() && body.has("to")) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -160,19 +197,83 @@ public final class DeployCommand {
         if (body.has("to")) {
             // Resolve a relative directory here, because only this process knows the user's working directory.
             body.put("to", ApplicationTarget.parse(body.path("to").asText()));
-        } else if (body.has("version") || body.has("canary") || body.has("wait-for-streams")) {
+        } else if (body.has("version")) {
             throw new ParameterException(
-                    spec.commandLine(), "use --version, --canary and --wait-for-streams with --to");
+                    spec.commandLine(), "use --version with --to; a container has the label scrimp.version");
+        } else if (program.isEmpty() && body.has("canary")) {
+            body.put("containers", KebabCase.of(ContainerAction.RESIZE_CANARY));
+        } else if (program.isEmpty()) {
+            body.put("restart-containers", true);
         }
         return body;
     }
 
-    private int deploy(AdminClient process, String name, ObjectNode body, List<String> program)
+    private int deploy(
+            AdminClient process, String name, ObjectNode body, List<String> program, DeployPlan.Choice choice)
+            throws InterruptedException {
+        if (HostRelay.isMissing() && EngineCommand.parse(program).isPresent()) {
+            throw new CommandFailure(HostRelay.advice());
+        }
+        CommandRunner runner = CommandRunner.of(context);
+        DeployPlan plan = DeployPlan.of(
+                program,
+                survey(process, name).orElseThrow(() -> new CommandFailure(name + " has just been removed")),
+                choice,
+                runner);
+        String cannot = "two containers of " + name + " cannot run side by side, because " + plan.obstacle();
+        if (!plan.isSideBySide() && (body.has("canary") || choice == DeployPlan.Choice.SIDE_BY_SIDE)) {
+            throw new CommandFailure(
+                    plan.obstacle().isEmpty()
+                            ? name
+                                    + " has no labelled container; for a port, start the new version yourself, and use --to"
+                            : cannot + ". Nothing was changed");
+        }
+        if (!plan.obstacle().isEmpty()) {
+            context.out()
+                    .println(cannot + ". Restarting in place"
+                            + (plan.action().isPresent()
+                                    ? ": requests wait, and the old container returns if the new one fails"
+                                    : ": requests wait, and a new version that fails stays in place"));
+        }
+        plan.action().ifPresent(action -> body.put("containers", KebabCase.of(action)));
+        int code = deploy(process, name, body, runner, plan.commands());
+        if (code != ExitCode.OK || plan.afterwards().isEmpty()) {
+            return code;
+        }
+        if (body.has("canary")) {
+            context.out()
+                    .println("the other services were not updated; after --promote, run: "
+                            + plan.afterwards().get().stream()
+                                    .map(QuotedText::forShell)
+                                    .collect(Collectors.joining(" ")));
+            return code;
+        }
+        return DeploySession.announceAndStart(context, runner, plan.afterwards().get())
+                .join()
+                .code();
+    }
+
+    private static Optional<ContainerSurvey> survey(AdminClient process, String name) {
+        return new ProcessApi(process)
+                .find(DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name), ContainerSurvey.class);
+    }
+
+    /** Returns the local process that has containers for a promotion or rollback, if there is one. */
+    private static Optional<AdminClient> processFor(ContainerAction action, String name, LoadedConfig loaded) {
+        return ProcessSearch.of(loaded).all().stream()
+                .filter(process -> survey(process, name)
+                        .filter(found -> found.canary() || (found.previous() && action == ContainerAction.ROLL_BACK))
+                        .isPresent())
+                .findFirst();
+    }
+
+    private int deploy(
+            AdminClient process, String name, ObjectNode body, CommandRunner runner, List<List<String>> commands)
             throws InterruptedException {
         String resource = DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name);
         try {
             Reply reply = process.requireOk(process.send("POST", resource, body.toString()));
-            int code = new DeploySession(context, process, resource, reply.json()).follow(program);
+            int code = new DeploySession(context, runner, process, resource, reply.json()).follow(commands);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
                 context.printHint("The application keeps the new target, even after a restart, whatever target its"
                         + " definition names. Editing the definition ends this override.");

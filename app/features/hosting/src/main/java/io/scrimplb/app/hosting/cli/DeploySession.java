@@ -2,7 +2,6 @@ package io.scrimplb.app.hosting.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.hosting.deploy.DeployStatus;
-import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.AdminClient.Reply;
 import io.scrimplb.app.platform.cli.CommandContext;
@@ -12,10 +11,11 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.Terminal;
 import io.scrimplb.app.platform.cli.TextTable;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,6 +24,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class DeploySession {
     private static final long POLL_MILLIS = 40;
+
+    private static final Duration COMMAND_POLL = Duration.ofSeconds(1);
 
     /**
      * How long to keep polling an unresponsive server. Waiting longer is pointless, because the server abandons a
@@ -34,15 +36,13 @@ final class DeploySession {
     /** Short, because the user has pressed Ctrl-C, and the deploy also ends without this request. */
     private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The exit code that shells use for a command that cannot be started. */
-    private static final int NOT_STARTED = 127;
-
     private static final String CLEAR_LINE = "\r\u001b[K";
 
     /** Maximum width of the progress line, chosen to fit most terminals. */
     private static final int DETAIL_COLUMNS = 70;
 
     private final CommandContext context;
+    private final CommandRunner runner;
     private final AdminClient process;
     private final String renewal;
     private final long startNanos = System.nanoTime();
@@ -52,7 +52,8 @@ final class DeploySession {
     private volatile boolean ended;
 
     /** @param begun the response to the request that started the deploy */
-    DeploySession(CommandContext context, AdminClient process, String resource, JsonNode begun) {
+    DeploySession(CommandContext context, CommandRunner runner, AdminClient process, String resource, JsonNode begun) {
+        this.runner = runner;
         this.context = context;
         this.process = process;
         this.status = ProcessApi.bind(begun, DeployStatus.class);
@@ -63,15 +64,19 @@ final class DeploySession {
      * Tracks the deploy until it finishes. A deploy either restarts the application in place or switches it to another
      * target, such as a new port.
      *
-     * @param command the command that restarts the application; empty when switching targets
+     * @param commands restart the application, or create its new containers; empty when switching targets
      * @return the exit code
      */
-    int follow(List<String> command) throws InterruptedException {
+    int follow(List<List<String>> commands) throws InterruptedException {
         Terminal.runAtExit(this::abort);
         try {
             awaitChange("alive");
-            int code = is(DeployStatus.State.HOLDING) ? run(command) : ExitCode.OK;
-            if (is(DeployStatus.State.HOLDING)) {
+            int code = ExitCode.OK;
+            for (List<String> command : commands) {
+                code = code == ExitCode.OK && awaitsCommand() ? run(command) : code;
+            }
+            if (awaitsCommand() || is(DeployStatus.State.WORKING)) {
+                // The state is WORKING if this CLI has stopped polling, perhaps because of Ctrl-Z.
                 awaitChange(code == ExitCode.OK ? "succeeded" : "failed");
             }
             if (is(DeployStatus.State.FAILED)) {
@@ -101,49 +106,43 @@ final class DeploySession {
     }
 
     /**
-     * Runs the restart command and returns its exit code. Waits for the command even if the deploy fails, because the
-     * command is using the terminal.
+     * Runs a command and returns its exit code. Waits for the command even if the deploy fails, because the command is
+     * using the terminal.
      */
     private int run(List<String> command) throws InterruptedException {
-        context.out().println("running " + String.join(" ", command));
-        context.out().flush();
-        Process running;
+        CompletableFuture<CommandRunner.Result> running = announceAndStart(context, runner, command);
         try {
-            running = new ProcessBuilder(command).inheritIO().start();
-        } catch (IOException e) {
-            context.err()
-                    .println("scrimp: " + command.get(0) + " cannot be started: "
-                            + Objects.requireNonNullElse(e.getCause(), e).getMessage());
-            if (Installation.CURRENT == Installation.IMAGE) {
-                context.err()
-                        .println(
-                                "scrimp: the command runs inside the container of Scrimp LB; to restart the application's containers, leave it out");
-            }
-            return NOT_STARTED;
-        }
-        try {
-            while (is(DeployStatus.State.HOLDING) && !running.waitFor(1, TimeUnit.SECONDS)) {
+            while (awaitsCommand() && TimeLimit.awaitOrElse(running.thenApply(result -> false), COMMAND_POLL, true)) {
                 renew("alive");
                 show(false);
             }
         } finally {
-            running.waitFor();
+            running.join();
         }
-        if (running.exitValue() != ExitCode.OK) {
-            context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
-        } else if (is(DeployStatus.State.WORKING)) {
-            // This CLI stopped polling, perhaps because of Ctrl-Z, and the server continued the deploy without us. Wait
-            // for the result.
-            awaitChange("alive");
+        int code = running.join().code();
+        if (code != ExitCode.OK) {
+            context.err().println("scrimp: " + command.get(0) + " exited with " + code);
         }
-        return running.exitValue();
+        return code;
+    }
+
+    static CompletableFuture<CommandRunner.Result> announceAndStart(
+            CommandContext context, CommandRunner runner, List<String> command) {
+        context.out().println("running " + String.join(" ", command));
+        context.out().flush();
+        return runner.start(command, false);
+    }
+
+    private boolean awaitsCommand() {
+        return is(DeployStatus.State.HOLDING) || is(DeployStatus.State.READY);
     }
 
     private void renew(String signal) throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
             try {
-                Reply reply = process.send("POST", renewal + signal, "", SILENCE);
+                Reply reply =
+                        process.send("POST", renewal + (runner.isInterrupted() ? "aborted" : signal), "", SILENCE);
                 if (!reply.ok()) {
                     throw lost(reply.text());
                 }

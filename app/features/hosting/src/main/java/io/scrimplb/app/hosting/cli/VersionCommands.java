@@ -87,9 +87,9 @@ final class VersionCommands {
             if (action == RolloutAction.PROMOTE && !heldBack.isEmpty()) {
                 return heldBack.get(0);
             }
-            throw new CommandFailure(
-                    "only one version of " + name + " is running; start another one and run 'scrimp deploy "
-                            + QuotedText.forShell(name) + " --to PORT'");
+            throw new CommandFailure("only one version of " + name
+                    + " is running; start another one and run 'scrimp deploy " + QuotedText.forShell(name)
+                    + " --to PORT'. For a container, deploy the other image with '-- COMMAND'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);

@@ -86,8 +86,7 @@ record ContainerLabels(
         String enable = own.remove("enable");
         // Ignore disabled containers, and the one-off containers that 'compose run' creates to run a command. These
         // inherit the service's labels, and would otherwise be mistaken for instances of the service.
-        if ("false".equalsIgnoreCase(enable)
-                || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
+        if ("false".equalsIgnoreCase(enable) || isOneOff(container)) {
             return NONE;
         }
         String name = name(container);
@@ -216,7 +215,11 @@ record ContainerLabels(
                 ? SERVICE.stream()
                         .map(label -> container.labels().getOrDefault(label, ""))
                         .collect(Collectors.joining("/"))
-                : container.name();
+                : ContainerName.of(container).base();
+    }
+
+    static boolean isOneOff(Container container) {
+        return "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"));
     }
 
     private static Labelled application(Container container, Map<String, String> written, boolean sharesKeys)
@@ -302,7 +305,7 @@ record ContainerLabels(
         String project = container.labels().getOrDefault(COMPOSE + "project", "");
         String service = container.labels().get(COMPOSE + "service");
         String base = service == null
-                ? container.name()
+                ? ContainerName.of(container).base()
                 : project.isEmpty() || project.equals(service) ? service : project + "-" + service;
         return fitting(Objects.requireNonNullElse(written, base) + (part.isEmpty() ? "" : "-" + part), MAX_NAME_CHARS);
     }

@@ -116,6 +116,9 @@ final class ContainerTable {
         /** Whether the container may have lost an address since it was last inspected. */
         private boolean doubted;
 
+        /** Whether a deploy is removing the container, so that no successor is expected. */
+        private boolean discarded;
+
         /** The latest search for each port. After an interruption, a port has to answer again. */
         private final Map<PortNumber, Search> searches = new HashMap<>();
 
@@ -257,10 +260,30 @@ final class ContainerTable {
         }
     }
 
+    /** Makes a container's definitions end with the container. */
+    void discard(String id) {
+        deleted.removeIf(gone -> gone.container().id().equals(id));
+        Entry entry = entries.get(id);
+        if (entry != null) {
+            entry.discarded = true;
+        }
+    }
+
+    /** Returns the first error in the labels of each container that has one, by ID. */
+    Map<String, Problem> labelErrors() {
+        return entries.values().stream()
+                .filter(entry -> !entry.labels.problems().isEmpty())
+                .collect(Collectors.toMap(
+                        entry -> entry.container.id(),
+                        entry -> entry.labels.problems().get(0)));
+    }
+
     void remove(String id, Instant now) {
         Entry removed = entries.remove(id);
         containers.remove(id);
-        if (removed != null && !checked(removed).applications().isEmpty()) {
+        if (removed != null
+                && !removed.discarded
+                && !checked(removed).applications().isEmpty()) {
             boolean onPurpose = removed.toldToStop || !removed.container.removesItself();
             deleted.add(new Deleted(removed.container, removed.labels, onPurpose, now));
         }

@@ -129,6 +129,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile UnconfirmedRoutes unconfirmedRoutes = UnconfirmedRoutes.NONE;
     private volatile List<Container> containers = List.of();
+    private volatile Map<String, Problem> labelErrors = Map.of();
     private volatile Optional<Container> own = Optional.empty();
     private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
     private volatile Set<ContainerTarget> startingTargets = Set.of();
@@ -141,6 +142,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
     private final Set<String> inspecting = new HashSet<>();
+    private final Map<CompletableFuture<Void>, List<String>> refreshes = new HashMap<>();
 
     /**
      * Containers that stopped while an inspection request was in flight. The response may still show them as running.
@@ -326,12 +328,39 @@ public final class ContainerWatcher implements AutoCloseable {
                                 && container.state().runs());
     }
 
-    /** Schedules an immediate inspection of the given containers. */
-    public void refresh(List<String> ids) {
+    /**
+     * Inspects the given containers at once. The future completes when the result has been reported, and fails if the
+     * engine is away.
+     */
+    public CompletableFuture<Void> refresh(List<String> ids) {
+        CompletableFuture<Void> reported = new CompletableFuture<>();
         worker.execute(() -> {
-            toInspect.addAll(ids);
+            ids.stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
+            refreshes.put(reported, ids);
             update();
         });
+        return reported;
+    }
+
+    private void completeRefreshes() {
+        Map.copyOf(refreshes).forEach((reported, ids) -> {
+            if (outage.isPresent()) {
+                refreshes.remove(reported);
+                reported.completeExceptionally(new IOException("the container engine does not respond"));
+            } else if (Collections.disjoint(ids, toInspect) && Collections.disjoint(ids, inspecting)) {
+                refreshes.remove(reported);
+                reported.complete(null);
+            }
+        });
+    }
+
+    /** Does not keep the routes of a container for a successor when it is removed. */
+    void discard(String id) {
+        worker.execute(() -> table.discard(id));
+    }
+
+    Optional<String> refusalOf(String id) {
+        return Optional.ofNullable(labelErrors.get(id)).map(Problem::details);
     }
 
     /** Describes the routes that Traefik's labels will publish after {@link #confirm}, with the given defaults. */
@@ -405,7 +434,7 @@ public final class ContainerWatcher implements AutoCloseable {
         return failure != null && (failure instanceof BindException || isDenied(failure.getCause()));
     }
 
-    private static String reason(Throwable failure) {
+    static String reason(Throwable failure) {
         return UntrustedText.printable(
                 IoErrorText.text(failure instanceof CompletionException ? failure.getCause() : failure));
     }
@@ -610,6 +639,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 problems.add(HostingProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
         problems.addAll(result.problems());
         byApplication = result.containers();
+        labelErrors = table.labelErrors();
         unconfirmedRoutes = firstScanDone ? table.unconfirmedRoutes() : UnconfirmedRoutes.NONE;
         containers = table.containers();
         if (listed && toInspect.isEmpty() && inspecting.isEmpty() && undescribed.isEmpty()) {
@@ -624,6 +654,7 @@ public final class ContainerWatcher implements AutoCloseable {
             consumer.accept(result.applications(), problems);
         }
         settled.complete(true);
+        completeRefreshes();
     }
 
     /**
@@ -634,7 +665,7 @@ public final class ContainerWatcher implements AutoCloseable {
         for (String id : listed ? List.copyOf(toInspect) : List.<String>of()) {
             if (inspecting.size() < MAX_INSPECTIONS && inspecting.add(id)) {
                 toInspect.remove(id);
-                var unused = engine.get("/containers/" + id + "/json")
+                var unused = engine.inspect(id)
                         .thenComposeAsync(this::describe, worker)
                         .whenCompleteAsync((description, failure) -> inspected(id, description, failure), worker);
             }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.deploy;
 
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
@@ -27,6 +28,9 @@ public interface ApplicationHost {
 
     /** Returns the containers that are the application's endpoints, if it has any. */
     Optional<Service> containers(String application);
+
+    /** Returns the containers whose labels define the application, or empty if it has another source. */
+    Optional<LabelledContainers> labelled(String application);
 
     /** Returns the service that puts the application to sleep, or empty if its definition has just been removed. */
     Optional<Service> service(String application, SleepConfig sleep);

@@ -22,4 +22,12 @@ interface Deploy {
     HoldMode mode();
 
     Overlay.Extras extras(String application);
+
+    /** Returns whether the application must not be put to sleep or woken up now, because that would interfere. */
+    default boolean needsItAlone() {
+        return false;
+    }
+
+    /** Called when the caller's command has exited. Repeated calls have no effect. */
+    default void commandEnded(boolean succeeded, long nowNanos) {}
 }

@@ -91,6 +91,11 @@ final class DeployProgress {
         lines.add(line);
     }
 
+    /** Shows a container's output to the caller. It may contain secrets, so it is not logged. */
+    void quote(List<String> output) {
+        lines.addAll(output);
+    }
+
     void warn(String line) {
         String warning = "warning: " + line;
         warnings.add(warning);

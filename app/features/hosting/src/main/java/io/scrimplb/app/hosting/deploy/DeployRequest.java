@@ -29,4 +29,7 @@ public record DeployRequest(
     public static final Duration TIMEOUT = QueueSpec.MAX_HOLD;
 
     public static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
+
+    static final DeployRequest DEFAULT =
+            new DeployRequest(Optional.empty(), Optional.empty(), OptionalInt.empty(), TIMEOUT, DRAIN_TIMEOUT, false);
 }

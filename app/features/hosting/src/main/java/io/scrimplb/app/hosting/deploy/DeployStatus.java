@@ -21,6 +21,8 @@ public record DeployStatus(
         WORKING,
         /** The load balancers are queueing new requests instead of forwarding them, so the restart command may run. */
         HOLDING,
+        /** The old containers keep serving, and the command that creates the new ones may run. */
+        READY,
         DONE,
         FAILED
     }

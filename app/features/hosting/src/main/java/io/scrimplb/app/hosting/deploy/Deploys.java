@@ -29,12 +29,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Performs deployments and puts idle applications to sleep. Both tasks share one worker thread, which exists only while
  * needed. Thread-safe.
  */
 public final class Deploys implements Feature, MembershipEvents {
+    private static final Logger log = LoggerFactory.getLogger(Deploys.class);
+
     /** The polling interval while an application is being deployed, put to sleep or woken up. */
     private static final Duration BUSY_PAUSE = Duration.ofMillis(10);
 
@@ -75,6 +79,7 @@ public final class Deploys implements Feature, MembershipEvents {
     private final Map<String, Deploy> deploys = new HashMap<>();
 
     private Map<String, List<Application>> followed = Map.of();
+    private List<String> containerCanaries = List.of();
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
@@ -111,7 +116,8 @@ public final class Deploys implements Feature, MembershipEvents {
         if (active
                 || host.defined().values().stream()
                         .flatMap(List::stream)
-                        .anyMatch(endpoint -> endpoint.sleep().isPresent())) {
+                        .anyMatch(endpoint -> endpoint.sleep().isPresent())
+                || host.defined().values().stream().anyMatch(ContainerRoles::hasCanary)) {
             stepSoon();
         }
     }
@@ -171,13 +177,38 @@ public final class Deploys implements Feature, MembershipEvents {
             Deploy deploy = request.target().isEmpty()
                     ? new RestartDeploy(host, sleepers, records, defined, request, containers, now)
                     : switchTo(defined, request, now);
-            for (String affected : deploy.applications()) {
-                checkNotDeploying(affected);
-            }
-            host.drainReminder(application).ifPresent(deploy.progress()::warn);
-            deploy.progress().renew(now);
-            return run(deploy).status();
+            return runForCaller(deploy, now);
         });
+    }
+
+    /** Like {@link #begin}, but moves the application to other containers. */
+    public CompletableFuture<DeployStatus> begin(String application, ContainerAction action, DeployRequest request) {
+        return worker.submit(() -> {
+            long now = nanoTime.getAsLong();
+            definitionForDeploy(application);
+            return runForCaller(new ContainerDeploy(host, sleepers, application, action, request, now), now);
+        });
+    }
+
+    /** Describes the containers of an application. */
+    public CompletableFuture<ContainerSurvey> survey(String application) {
+        return host.defined().containsKey(application)
+                ? ContainerSurvey.of(host, application)
+                : CompletableFuture.failedFuture(
+                        DeployRefused.unknown("this machine has no application with that name"));
+    }
+
+    private DeployStatus runForCaller(Deploy deploy, long now) throws DeployRefused {
+        checkNotDeploying(deploy);
+        host.drainReminder(deploy.progress().application()).ifPresent(deploy.progress()::warn);
+        deploy.progress().renew(now);
+        return run(deploy).status();
+    }
+
+    private void checkNotDeploying(Deploy next) throws DeployRefused {
+        for (String affected : next.applications()) {
+            checkNotDeploying(affected);
+        }
     }
 
     private void checkNotDeploying(String application) throws DeployRefused {
@@ -207,7 +238,7 @@ public final class Deploys implements Feature, MembershipEvents {
                     application + " has no endpoint to restart or move, because a filter such as a redirect answers all"
                             + " its requests; edit its definition instead");
         }
-        Set<String> others = new HashSet<>(canaries().keySet());
+        Set<String> others = new HashSet<>(withCanaries());
         running().forEach(deploy -> others.add(deploy.progress().application()));
         others.remove(application);
         if (others.size() >= ApplicationUsage.MAX_DEPLOYS) {
@@ -225,9 +256,10 @@ public final class Deploys implements Feature, MembershipEvents {
                     + (host.containers(name).isPresent()
                             ? " is served by containers"
                             : " is stopped and started through its systemd unit")
-                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy "
-                    + QuotedText.forShell(name)
-                    + (host.containers(name).isPresent() ? "" : " -- COMMAND"));
+                    + ", so it cannot move to another target; use scrimp deploy " + QuotedText.forShell(name)
+                    + (host.containers(name).isPresent()
+                            ? " -- docker compose up -d, or the same with 'docker run'"
+                            : " -- COMMAND"));
         }
         DeployRecord record = records.of(defined);
         String named = request.target().orElseThrow();
@@ -310,8 +342,8 @@ public final class Deploys implements Feature, MembershipEvents {
             deploy.progress().renew(now);
             if (signal == Signal.ABORTED) {
                 deploy.progress().abort();
-            } else if (signal != Signal.ALIVE && deploy instanceof RestartDeploy restart) {
-                restart.commandEnded(signal == Signal.SUCCEEDED, now);
+            } else if (signal != Signal.ALIVE) {
+                deploy.commandEnded(signal == Signal.SUCCEEDED, now);
             }
             return deploy.progress().status();
         });
@@ -328,6 +360,9 @@ public final class Deploys implements Feature, MembershipEvents {
     public CompletableFuture<DeployStatus> decide(
             String application, boolean promote, Optional<String> version, boolean dryRun) {
         return worker.submit(() -> {
+                    if (host.labelled(application).isPresent() && version.isEmpty()) {
+                        return decideForContainers(application, promote, dryRun);
+                    }
                     List<Application> defined = host.defined().get(application);
                     DeployRecord record = defined == null ? null : records.of(defined);
                     Release winner = record == null
@@ -338,10 +373,8 @@ public final class Deploys implements Feature, MembershipEvents {
                                 "this machine has no such deploy to " + (promote ? "promote" : "roll back"));
                     }
                     if (dryRun) {
-                        String effect = "nothing was changed; " + application + " would be served only from "
-                                + Release.label(winner.endpoints(definitionForDeploy(application)));
-                        return CompletableFuture.completedFuture(
-                                new DeployStatus("", DeployStatus.State.DONE, "", List.of(effect), List.of()));
+                        return unchanged(
+                                application, Release.label(winner.endpoints(definitionForDeploy(application))));
                     }
                     Kind kind = promote ? Kind.DEPLOY : Kind.ROLL_BACK;
                     return run(new SwitchDeploy(
@@ -355,6 +388,27 @@ public final class Deploys implements Feature, MembershipEvents {
                             .result();
                 })
                 .thenCompose(result -> result);
+    }
+
+    private CompletableFuture<DeployStatus> decideForContainers(String application, boolean promote, boolean dryRun)
+            throws DeployRefused {
+        ContainerDeploy deploy = new ContainerDeploy(
+                host,
+                sleepers,
+                application,
+                promote ? ContainerAction.PROMOTE : ContainerAction.ROLL_BACK,
+                DeployRequest.DEFAULT,
+                nanoTime.getAsLong());
+        checkNotDeploying(deploy);
+        return dryRun
+                ? unchanged(application, deploy.incomingNames())
+                : run(deploy).result();
+    }
+
+    private static CompletableFuture<DeployStatus> unchanged(String application, String target) {
+        String effect = "nothing was changed; " + application + " would be served only from " + target;
+        return CompletableFuture.completedFuture(
+                new DeployStatus("", DeployStatus.State.DONE, "", List.of(effect), List.of()));
     }
 
     private static Optional<Release> winner(
@@ -382,11 +436,12 @@ public final class Deploys implements Feature, MembershipEvents {
         return deploys.values().stream().filter(deploy -> !deploy.progress().hasEnded());
     }
 
-    /** Returns the records of all defined applications that have a canary, keyed by name. */
-    private Map<String, DeployRecord> canaries() {
-        Map<String, DeployRecord> all = new HashMap<>(records.all());
-        all.entrySet().removeIf(entry -> entry.getValue().canary().isEmpty() || !followed.containsKey(entry.getKey()));
-        return all;
+    /** Returns the names of the defined applications that have a canary. */
+    private List<String> withCanaries() {
+        Stream<String> moved = records.all().entrySet().stream()
+                .filter(entry -> entry.getValue().canary().isPresent() && followed.containsKey(entry.getKey()))
+                .map(Map.Entry::getKey);
+        return Stream.concat(moved, containerCanaries.stream()).toList();
     }
 
     private void step() {
@@ -395,10 +450,10 @@ public final class Deploys implements Feature, MembershipEvents {
         try {
             follow(now);
             running().toList().forEach(deploy -> deploy.step(now));
-            canaries().forEach((name, record) -> followDecision(name, record, now));
+            withCanaries().forEach(name -> followDecision(name, now));
             sleepers.step(
                     running()
-                            .filter(deploy -> deploy instanceof RestartDeploy restart && restart.needsItAlone())
+                            .filter(Deploy::needsItAlone)
                             .flatMap(deploy -> deploy.applications().stream())
                             .collect(Collectors.toSet()),
                     now);
@@ -411,6 +466,10 @@ public final class Deploys implements Feature, MembershipEvents {
         Map<String, List<Application>> definitions = host.defined();
         if (!definitions.equals(followed)) {
             followed = definitions;
+            containerCanaries = definitions.entrySet().stream()
+                    .filter(entry -> ContainerRoles.hasCanary(entry.getValue()))
+                    .map(Map.Entry::getKey)
+                    .toList();
             records.follow(definitions);
             sleepers.follow(definitions, records, now);
             deploys.values()
@@ -423,31 +482,59 @@ public final class Deploys implements Feature, MembershipEvents {
      * Checks whether a canary was promoted or rolled back on a load balancer. If so, stops announcing the release that
      * is no longer needed: the old release after a promotion, or the canary after a rollback.
      */
-    private void followDecision(String name, DeployRecord record, long now) {
+    private void followDecision(String name, long now) {
         Deploy last = deploys.get(name);
-        if (deploying.contains(name) || (last != null && !last.progress().hasTaken(IDLE_PAUSE, now))) {
+        if (running().anyMatch(deploy -> deploy.applications().contains(name))
+                || (last != null && !last.progress().hasTaken(IDLE_PAUSE, now))) {
             return;
         }
+        List<Application> defined = Objects.requireNonNull(followed.get(name));
+        if (containerCanaries.contains(name)) {
+            decision(name, ContainerRoles.canaryVersion(defined), ContainerRoles.currentVersion(defined))
+                    .ifPresent(won -> {
+                        try {
+                            deploys.put(
+                                    name,
+                                    new ContainerDeploy(
+                                            host,
+                                            sleepers,
+                                            name,
+                                            won ? ContainerAction.PROMOTE : ContainerAction.ROLL_BACK,
+                                            DeployRequest.DEFAULT,
+                                            now));
+                        } catch (DeployRefused gone) {
+                            log.debug("the canary of {} has just ended: {}", name, gone.getMessage());
+                        }
+                    });
+            return;
+        }
+        DeployRecord record = records.of(defined);
+        record.canary()
+                .map(DeployRecord.Canary::release)
+                .ifPresent(canary -> decision(
+                                name, canary.version(), record.current().version())
+                        .ifPresent(won -> deploys.put(
+                                name,
+                                new SwitchDeploy(
+                                        host,
+                                        records,
+                                        defined,
+                                        won ? canary : record.current(),
+                                        DECISION,
+                                        Kind.DECIDED,
+                                        now))));
+    }
+
+    /** Returns whether the load balancers have promoted a canary, or empty if they have not decided. */
+    private Optional<Boolean> decision(String name, String canaryVersion, String currentVersion) {
         FleetUsage usage = host.usage(name);
-        Release canary = record.canary().orElseThrow().release();
-        String version = VersionChoice.text(name, canary.version());
+        String version = VersionChoice.text(name, canaryVersion);
         boolean lost =
                 usage.remembers(version, VersionState.ROLLED_BACK) || usage.remembers(version, VersionState.REPLACED);
-        String old = VersionChoice.text(name, record.current().version());
+        String old = VersionChoice.text(name, currentVersion);
         boolean won = usage.remembers(version, VersionState.CURRENT)
                 && (usage.remembers(old, VersionState.REPLACED) || usage.remembers(old, VersionState.ROLLED_BACK));
-        if (lost != won) {
-            deploys.put(
-                    name,
-                    new SwitchDeploy(
-                            host,
-                            records,
-                            Objects.requireNonNull(followed.get(name)),
-                            won ? canary : record.current(),
-                            DECISION,
-                            Kind.DECIDED,
-                            now));
-        }
+        return lost == won ? Optional.empty() : Optional.of(won);
     }
 
     /**
@@ -457,7 +544,7 @@ public final class Deploys implements Feature, MembershipEvents {
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
         Map<String, Overlay.Extras> extras = new HashMap<>();
-        canaries().keySet().forEach(name -> modes.put(name, HoldMode.CANARY));
+        withCanaries().forEach(name -> modes.put(name, HoldMode.CANARY));
         modes.putAll(sleepers.modes(now));
         running().forEach(deploy -> {
             for (String name : deploy.applications()) {

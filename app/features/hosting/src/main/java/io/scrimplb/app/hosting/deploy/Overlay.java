@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.deploy;
 
+import io.scrimplb.app.hosting.containers.ContainerName;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.SleepConfig;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Adjusts the user's application definitions to reflect runtime state. For example, a deploy may have moved an
@@ -38,8 +40,14 @@ public record Overlay(
      * @param hidden endpoints that are not announced to load balancers, but must stay reachable for health checks or
      *     unfinished requests
      * @param kept a placeholder endpoint that keeps the application's routes in place while there are no real endpoints
+     * @param gate the only containers to announce
      */
-    record Extras(List<Application> standby, List<Application> hidden, Optional<Application> kept) {
+    record Extras(
+            List<Application> standby, List<Application> hidden, Optional<Application> kept, Optional<Gate> gate) {
+        Extras(List<Application> standby, List<Application> hidden, Optional<Application> kept) {
+            this(standby, hidden, kept, Optional.empty());
+        }
+
         static final Extras NONE = new Extras(List.of(), List.of(), Optional.empty());
     }
 
@@ -91,14 +99,35 @@ public record Overlay(
         return result;
     }
 
+    /**
+     * Returns whether the definition of a container without an address may be announced beside the application's other
+     * definitions. The labels of a container on trial, or of one that was set aside, must have no effect.
+     */
+    public boolean admitsIdle(Application definition) {
+        return extras.getOrDefault(definition.name(), Extras.NONE)
+                .gate()
+                .map(gate -> gate.admits(definition))
+                .orElseGet(() -> !ContainerName.of(definition.endpointName()).isSetAside());
+    }
+
     private void add(String name, List<Application> defined, Result to) {
-        List<Application> endpoints = deployed(defined);
         Extras extra = extras.getOrDefault(name, Extras.NONE);
+        List<Application> endpoints = deployed(defined);
+        if (defined.get(0).isContainer()) {
+            endpoints = ContainerRoles.announced(
+                    extra.gate().map(gate -> gate.among(defined)).orElse(defined));
+            // The others are being checked, or are finishing their requests.
+            Set<String> shown =
+                    endpoints.stream().map(Application::endpointName).collect(Collectors.toSet());
+            defined.stream()
+                    .filter(endpoint -> !shown.contains(endpoint.endpointName()))
+                    .forEach(to.hidden()::add);
+        }
         boolean sleeps = sleepOf(defined).isPresent();
         boolean missing =
                 (sleeps || extra.kept().isPresent()) && endpoints.stream().noneMatch(Overlay::hasAddress);
         if (missing || (sleeps && !awake.contains(name))) {
-            to.announced().add(stopped(endpoints.get(0)));
+            to.announced().add(stopped(endpoints.isEmpty() ? extra.kept().orElseThrow() : endpoints.get(0)));
             to.hidden().addAll(starting.contains(name) ? endpoints : List.of());
         } else {
             to.announced().addAll(endpoints);

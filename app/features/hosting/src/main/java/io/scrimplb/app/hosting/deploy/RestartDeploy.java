@@ -1,5 +1,6 @@
 package io.scrimplb.app.hosting.deploy;
 
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.deploy.DeployStatus.State;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
@@ -31,7 +32,8 @@ final class RestartDeploy implements Deploy {
         DRAINING,
         RUNNING,
         CHECKING,
-        RELEASING
+        RELEASING,
+        GIVING_UP
     }
 
     private final ApplicationHost host;
@@ -40,6 +42,7 @@ final class RestartDeploy implements Deploy {
     private final DeployRequest request;
     private final DeployProgress progress;
     private final HealthWait health;
+    private final RequestHold hold;
     private final String name;
 
     /** An endpoint of each application that the restart interrupts, by application name. */
@@ -56,8 +59,10 @@ final class RestartDeploy implements Deploy {
     private boolean interrupted;
     private final long beganNanos;
 
-    /** Whether requests try an unhealthy container, because they cannot wait any longer. The deploy still waits. */
-    private boolean triesContainer;
+    private String failure = "";
+
+    /** The last output of the application's container, once the deploy has failed. */
+    private CompletableFuture<List<String>> output = CompletableFuture.completedFuture(List.of());
 
     RestartDeploy(
             ApplicationHost host,
@@ -79,7 +84,7 @@ final class RestartDeploy implements Deploy {
         affected.put(name, endpoints.get(0));
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
-        progress.logStep("holding new requests to " + String.join(", ", affected.keySet()));
+        this.hold = new RequestHold(host, progress, affected.keySet(), request.drainTimeout());
     }
 
     @Override
@@ -94,7 +99,7 @@ final class RestartDeploy implements Deploy {
 
     @Override
     public HoldMode mode() {
-        return phase == Phase.RELEASING || triesContainer ? HoldMode.SWITCH : HoldMode.PAUSE;
+        return hold.mode();
     }
 
     /**
@@ -106,16 +111,14 @@ final class RestartDeploy implements Deploy {
         return new Overlay.Extras(List.of(), List.of(), Optional.ofNullable(affected.get(application)));
     }
 
-    /**
-     * Returns true until the restart command has ended. During that time, the application must not be put to sleep or
-     * woken up, because that would interfere with the command.
-     */
-    boolean needsItAlone() {
+    /** Returns true until the restart command has ended. */
+    @Override
+    public boolean needsItAlone() {
         return phase == Phase.DRAINING || phase == Phase.RUNNING;
     }
 
-    /** Called when the restart command has exited. Repeated calls have no effect. */
-    void commandEnded(boolean succeeded, long nowNanos) {
+    @Override
+    public void commandEnded(boolean succeeded, long nowNanos) {
         if (phase == Phase.RUNNING && !progress.hasEnded()) {
             progress.logStep("waiting until " + name + " is healthy");
             sleepers.wake(name, nowNanos);
@@ -131,7 +134,7 @@ final class RestartDeploy implements Deploy {
 
     @Override
     public void step(long nowNanos) {
-        if (progress.isAbandoned(nowNanos) && !interrupted && phase != Phase.RELEASING) {
+        if (progress.isAbandoned(nowNanos) && !interrupted && phase != Phase.RELEASING && phase != Phase.GIVING_UP) {
             interrupted = true;
             if (phase == Phase.DRAINING) {
                 progress.end(
@@ -147,41 +150,40 @@ final class RestartDeploy implements Deploy {
             case RUNNING -> watchCommand(nowNanos);
             case CHECKING -> check(nowNanos);
             case RELEASING -> release(nowNanos);
+            case GIVING_UP -> giveUp(nowNanos);
         }
     }
 
     private void drain(long nowNanos) {
-        FleetUsage usage = host.usage(name);
-        List<FleetUsage> all = affected.keySet().stream().map(host::usage).toList();
-        int requests =
-                all.stream().mapToInt(report -> report.requests(any -> true)).sum();
-        if (!usage.isComplete()) {
-            progress.setWaitingFor("the load balancers");
-            if (progress.hasTaken(ANSWER, nowNanos) && progress.hasTaken(request.drainTimeout(), nowNanos)) {
-                progress.end(
-                        State.FAILED,
-                        DeployProgress.silence(usage) + ", so the command was not run; " + name
-                                + " is still being served");
+        try {
+            if (!hold.isDrained(nowNanos)) {
+                return;
             }
-        } else if (requests > 0 && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
-            progress.setWaitingFor(DeployProgress.requests(requests) + " in flight");
-        } else {
-            progress.warnOfUnreachable(usage);
-            if (requests > 0) {
-                progress.warn(DeployProgress.requests(requests) + " still in flight after "
-                        + request.drainTimeout().toSeconds() + " s; the restart may interrupt unfinished requests");
-            }
-            int streams =
-                    all.stream().mapToInt(report -> report.streams(any -> true)).sum();
-            if (streams > 0) {
-                progress.logStep(DeployProgress.streams(streams) + " open, which the restart will close");
-            }
-            phase = Phase.RUNNING;
-            progress.beginStep(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
-            containers.ifPresent(service -> {
-                progress.logStep("restarting the " + service.name());
-                restarted = service.restart();
-            });
+        } catch (DeployRefused silence) {
+            progress.end(
+                    State.FAILED,
+                    silence.getMessage() + ", so the command was not run; " + name + " is still being served");
+            return;
+        }
+        phase = Phase.RUNNING;
+        progress.beginStep(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
+        containers.ifPresent(service -> {
+            progress.logStep("restarting the " + service.name());
+            restarted = service.restart();
+        });
+    }
+
+    private void fail(String why, long nowNanos) {
+        failure = why;
+        phase = Phase.GIVING_UP;
+        progress.beginStep(State.WORKING, nowNanos);
+        output = host.labelled(name).map(LabelledContainers::outputOfNewest).orElse(output);
+    }
+
+    private void giveUp(long nowNanos) {
+        if (hold.hasGivenUp(nowNanos) && (output.isDone() || progress.hasTaken(ANSWER, nowNanos))) {
+            progress.quote(output.getNow(List.of()));
+            progress.end(State.FAILED, failure);
         }
     }
 
@@ -191,16 +193,16 @@ final class RestartDeploy implements Deploy {
                 restarted.join();
                 commandEnded(true, nowNanos);
             } catch (CompletionException e) {
-                progress.end(
-                        State.FAILED,
-                        name + " was not restarted: " + IoErrorText.text(Objects.requireNonNullElse(e.getCause(), e)));
+                fail(
+                        name + " was not restarted: " + IoErrorText.text(Objects.requireNonNullElse(e.getCause(), e)),
+                        nowNanos);
             }
         } else if (progress.hasTaken(request.timeout(), nowNanos)) {
-            progress.end(
-                    State.FAILED,
+            fail(
                     "the command took more than " + request.timeout().toSeconds() + " s. Requests to " + name
                             + " wait only that long for a restart, so some might have failed. Run slow steps before"
-                            + " the deploy, or raise --timeout");
+                            + " the deploy, or raise --timeout",
+                    nowNanos);
         }
     }
 
@@ -212,17 +214,21 @@ final class RestartDeploy implements Deploy {
                 && sleepers.isAwake(name)
                 && health.hasPassed(records.of(defined).endpoints(defined), nowNanos)) {
             phase = Phase.RELEASING;
+            hold.release();
             progress.beginStep(State.WORKING, nowNanos);
         } else if (unstarted.isPresent()) {
             progress.end(State.FAILED, name + " " + unstarted.get());
         } else if (progress.hasTaken(healthLimit, nowNanos)) {
-            progress.end(
-                    State.FAILED,
+            fail(
                     name + " is not healthy after " + healthLimit.toSeconds() + " s (" + health.reason()
                             + "). Requests have stopped waiting for the restart and can now fail; check the"
-                            + " application's log and its 'health' setting");
+                            + " application's log and its 'health' setting",
+                    nowNanos);
         } else {
-            triesContainer |= health.awaitsContainer() && nowNanos - beganNanos >= Sleeper.START_LIMIT.toNanos();
+            if (health.awaitsContainer() && nowNanos - beganNanos >= Sleeper.START_LIMIT.toNanos()) {
+                // The requests cannot wait any longer, so they try the unhealthy container. The deploy still waits.
+                hold.release();
+            }
             progress.setWaitingFor(health.reason() + "; "
                     + DeployProgress.requests(host.usage(name).waiting()) + " held");
         }

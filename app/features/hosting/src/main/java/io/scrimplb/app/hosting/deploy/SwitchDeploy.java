@@ -5,15 +5,12 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.membership.ApplicationUsage.EndpointRole;
-import io.scrimplb.membership.ApplicationUsage.OfEndpoint;
 import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -24,12 +21,6 @@ import java.util.stream.Collectors;
  * so there is no moment at which neither is serving.
  */
 final class SwitchDeploy implements Deploy {
-    /**
-     * How long to wait for the load balancers to start using the new version once it has been announced. If they have
-     * not done so by then, the deploy warns that the version is on hold, and continues.
-     */
-    private static final Duration TAKE_OVER = Duration.ofSeconds(3);
-
     /** The reason for the switch. */
     enum Kind {
         DEPLOY,
@@ -144,8 +135,8 @@ final class SwitchDeploy implements Deploy {
         switch (phase) {
             case CHECKING -> check(usage, nowNanos);
             case TRYING -> tryTarget(usage, nowNanos);
-            case SWITCHING -> confirm(usage, nowNanos);
-            case DRAINING -> drain(usage, nowNanos);
+            case SWITCHING -> confirm(nowNanos);
+            case DRAINING -> drain(nowNanos);
         }
     }
 
@@ -163,19 +154,19 @@ final class SwitchDeploy implements Deploy {
     }
 
     private void tryTarget(FleetUsage usage, long nowNanos) {
-        List<String> failing = lacking(usage, fresh, OfEndpoint::works);
-        if (usage.isComplete() && failing.isEmpty()) {
-            commit(usage, nowNanos);
-        } else if (progress.hasTaken(ANSWER, nowNanos)) {
-            fail(
-                    usage.isComplete()
-                            ? Release.label(fresh) + " is healthy locally, but fails when checked from "
-                                    + String.join(", ", failing)
-                                    + "; open the target's port in the firewall, or run 'scrimp status' on the load balancer"
-                            : DeployProgress.silence(usage));
-        } else {
-            progress.setWaitingFor("the load balancers are checking it");
+        // The caller of a promotion or rollback names no target, and does not wait long.
+        Duration limit = request.target().isPresent() ? ANSWER : request.timeout();
+        try {
+            if (handover().isTried(limit, nowNanos)) {
+                commit(usage, nowNanos);
+            }
+        } catch (DeployRefused failed) {
+            fail(String.valueOf(failed.getMessage()));
         }
+    }
+
+    private Handover handover() {
+        return new Handover(host, progress, name, incoming, leaving);
     }
 
     private void commit(FleetUsage usage, long nowNanos) {
@@ -203,73 +194,33 @@ final class SwitchDeploy implements Deploy {
         enter(Phase.SWITCHING, nowNanos);
     }
 
-    private void confirm(FleetUsage usage, long nowNanos) {
-        List<String> behind = lacking(
-                usage,
-                incoming,
-                endpoint -> endpoint.role() == EndpointRole.SERVING || endpoint.role() == EndpointRole.WAITING);
-        boolean switched = usage.isComplete()
-                && behind.isEmpty()
-                && usage.endpoints()
-                        .filter(among(leaving))
-                        .allMatch(endpoint -> endpoint.role() == EndpointRole.WITHDRAWN);
-        boolean waits =
-                usage.endpoints().filter(among(incoming)).anyMatch(endpoint -> endpoint.role() == EndpointRole.WAITING);
+    private void confirm(long nowNanos) {
+        Handover handover = handover();
         // If saving the deploy failed, revert it now rather than lose it silently at the next restart. A DECIDED deploy
         // cannot be lost, because the load balancers have their own record of it.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {
             revert(unsaved.get());
-        } else if (switched && saved.isDone() && (!waits || progress.hasTaken(TAKE_OVER, nowNanos))) {
-            progress.warnOfUnreachable(usage);
-            if (waits) {
-                progress.warn("this version gets no requests yet, because other machines serve an incompatible"
-                        + " version; deploy this version on those machines too, or run scrimp deploy --promote "
-                        + QuotedText.forShell(name)
-                        + " on a load balancer");
-            }
-            if (!leaving.isEmpty()) {
-                progress.logStep("switched; waiting for the requests in flight to " + Release.label(leaving));
-            }
+        } else if (saved.isDone() && handover.hasSwitched(nowNanos)) {
+            handover.reportSwitch();
             enter(Phase.DRAINING, nowNanos);
         } else if (progress.hasTaken(ANSWER, nowNanos) && decided) {
             enter(Phase.DRAINING, nowNanos);
         } else if (progress.hasTaken(ANSWER, nowNanos)) {
-            revert(
-                    !saved.isDone()
-                            ? "the disk does not respond"
-                            : usage.isComplete()
-                                    ? "the load balancers have not accepted the new endpoint; check 'scrimp status'"
-                                    : DeployProgress.silence(usage));
+            revert(saved.isDone() ? handover.obstacle() : "the disk does not respond");
         } else {
             progress.setWaitingFor("the load balancers are switching");
         }
     }
 
-    private void drain(FleetUsage usage, long nowNanos) {
-        int requests = usage.requests(among(leaving));
-        int streams = usage.streams(among(leaving));
-        boolean drained = usage.isComplete() && requests == 0 && (streams == 0 || !request.awaitsStreams());
-        if (!drained && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
-            progress.setWaitingFor(
-                    requests > 0
-                            ? DeployProgress.requests(requests) + " in flight"
-                            : DeployProgress.streams(streams) + " open");
+    private void drain(long nowNanos) {
+        Handover handover = handover();
+        if (!handover.isDrained(request, nowNanos)) {
             return;
         }
+        handover.reportDrain(request, "until you stop it");
         String old = Release.label(leaving);
-        if (!usage.isComplete() && !leaving.isEmpty()) {
-            progress.warn(DeployProgress.silence(usage) + ", so requests to " + old + " may still be in flight");
-        }
-        if (requests > 0) {
-            progress.warn(DeployProgress.requests(requests) + " to " + old + " still in flight after "
-                    + request.drainTimeout().toSeconds() + " s");
-        }
-        if (streams > 0) {
-            progress.logStep(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
-        }
-        progress.warnOfOperatorDrain(host, usage);
         Set<String> others = records.usersOf(leaving, host.defined()).keySet();
         String advice = others.isEmpty() ? "you may stop " + old : old + " still serves " + String.join(", ", others);
         String target = Release.label(incoming)
@@ -285,25 +236,6 @@ final class SwitchDeploy implements Deploy {
                                 + " or scrimp deploy --rollback " + QuotedText.forShell(name)
                         : name + " is at " + target
                                 + (leaving.isEmpty() ? ", as before; there is nothing to stop" : " now; " + advice));
-    }
-
-    /**
-     * Returns the names of the load balancers that do not yet report all {@code endpoints} in the {@code expected}
-     * state.
-     */
-    private List<String> lacking(FleetUsage usage, List<Application> endpoints, Predicate<OfEndpoint> expected) {
-        return endpoints.stream()
-                .flatMap(endpoint -> usage.lacking(among(List.of(endpoint)).and(expected)).stream())
-                .distinct()
-                .toList();
-    }
-
-    private Predicate<OfEndpoint> among(List<Application> endpoints) {
-        Set<String> names = endpoints.stream()
-                .flatMap(endpoint -> host.resolved(endpoint).stream())
-                .map(Application::endpointName)
-                .collect(Collectors.toSet());
-        return reported -> names.contains(reported.name());
     }
 
     private void enter(Phase next, long nowNanos) {

@@ -19,7 +19,7 @@ final class VersionChoice {
     private static final String UNNAMED = "deploy-0.";
 
     /** Leaves room for a numeric suffix within the 64-character limit for versions. */
-    private static final int MAX_ROOT_CHARS = 58;
+    private static final int MAX_ROOT_CHARS = 52;
 
     private VersionChoice() {}
 
@@ -50,7 +50,7 @@ final class VersionChoice {
                         || usage.remembers(text, VersionState.RECENT));
     }
 
-    private static String numbered(String wanted, int number) {
+    static String numbered(String wanted, long number) {
         if (wanted.isEmpty() || wanted.startsWith(UNNAMED)) {
             return UNNAMED + number;
         }

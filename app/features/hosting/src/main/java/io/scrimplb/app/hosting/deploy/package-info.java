@@ -9,6 +9,9 @@
  * <li>{@code RestartDeploy} holds requests while a command restarts the application.
  * <li>{@code SwitchDeploy} moves the application to another target. {@code DeployRecords} persists the result across
  * restarts.
+ * <li>{@code ContainerDeploy} moves the application to other containers, and {@code ContainerSwap} does its work at the
+ * engine. The result persists in the names of the containers.
+ * <li>{@code Handover} and {@code RequestHold} read the reports of the load balancers for these three.
  * <li>{@code Sleeper} stops and starts a {@link io.scrimplb.app.hosting.deploy.Service}.
  * <li>{@link io.scrimplb.app.hosting.deploy.Overlay} describes the resulting changes to this process's announcement.
  * </ul>

@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Plays Docker on a Unix socket. A test changes its containers, and it sends the events that Docker would. */
@@ -315,6 +316,10 @@ public final class ScriptedEngine implements AutoCloseable {
                 return;
             }
             try (client) {
+                if (request.contains("/logs?")) {
+                    write(client, head(200) + chunk(framedOutput(request.split("/", -1)[2])) + "0\r\n\r\n");
+                    return;
+                }
                 JsonNode body = answer(request);
                 int status = failing.contains(request) ? 500 : body == null ? 404 : 200;
                 write(
@@ -334,6 +339,31 @@ public final class ScriptedEngine implements AutoCloseable {
         }
         write(client, head(200));
         readers.add(client);
+    }
+
+    /** Returns the states of the containers, such as "running", by name. */
+    public Map<String, String> states() {
+        return containers.values().stream()
+                .collect(Collectors.toMap(
+                        json -> json.path("Name").asText().substring(1),
+                        json -> json.at("/State/Status").asText()));
+    }
+
+    public boolean isRunning(String id) {
+        return containers
+                .getOrDefault(id, JSON.createObjectNode())
+                .at("/State/Status")
+                .asText()
+                .equals("running");
+    }
+
+    /** The made-up field {@code Output} has up to 127 characters that a container has written to its standard error. */
+    private String framedOutput(String id) {
+        String text = containers
+                .getOrDefault(id, JSON.createObjectNode())
+                .path("Output")
+                .asText();
+        return "\2\0\0\0\0\0\0" + (char) text.length() + text;
     }
 
     private String head(int status) {
@@ -362,7 +392,14 @@ public final class ScriptedEngine implements AutoCloseable {
             }
             return images.getOrDefault(id, dropped.contains(id) ? null : JSON.createObjectNode());
         }
-        if (request.endsWith("/start")) {
+        if (request.startsWith("DELETE ") && containers.containsKey(id)) {
+            destroy(id);
+            return JSON.createObjectNode();
+        }
+        if (request.contains("/rename?name=")) {
+            change(id, json -> json.put("Name", "/" + request.replaceFirst(".*=", "")));
+            event(id, "rename");
+        } else if (request.endsWith("/start") && !isRunning(id)) {
             start(id);
         } else if (request.endsWith("/restart")) {
             state(id, "exited", "die");

@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.platform.feature.FeatureContext;
@@ -186,6 +187,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     @Override
     public Optional<Service> containers(String application) {
         return inContainers ? Optional.of(this) : Optional.empty();
+    }
+
+    @Override
+    public Optional<LabelledContainers> labelled(String application) {
+        return Optional.empty();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.scrimplb.app.hosting.containers.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -34,7 +35,9 @@ import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -92,6 +95,10 @@ public final class EngineClient implements AutoCloseable {
         void accept(JsonNode line);
     }
 
+    private interface Parser {
+        JsonNode parse(byte[] body) throws IOException;
+    }
+
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final EventLoop loop = loops.loops().get(0).executor();
     private final Duration answerTimeout;
@@ -119,6 +126,55 @@ public final class EngineClient implements AutoCloseable {
     /** Sends a GET request. The result is a missing node if the engine responds with 404. */
     public CompletableFuture<JsonNode> get(String path) {
         return send(HttpMethod.GET, path, new Exchange(null), answerTimeout);
+    }
+
+    /** Describes a container. The result is a missing node if it does not exist. */
+    public CompletableFuture<JsonNode> inspect(String id) {
+        return get("/containers/" + id + "/json");
+    }
+
+    /** Returns the last lines that a container has written to its standard output and error. */
+    public CompletableFuture<String> output(String id, int lines) {
+        return inspect(id)
+                .thenCompose(container -> {
+                    Exchange exchange = new Exchange(null);
+                    boolean hasTerminal = container.at("/Config/Tty").asBoolean();
+                    exchange.parser = bytes -> TextNode.valueOf(
+                            new String(hasTerminal ? bytes : withoutFrames(bytes), StandardCharsets.UTF_8));
+                    return send(
+                            HttpMethod.GET,
+                            "/containers/" + id + "/logs?stdout=1&stderr=1&tail=" + lines,
+                            exchange,
+                            answerTimeout);
+                })
+                .thenApply(JsonNode::asText);
+    }
+
+    /** Each piece of a container's output follows a header of eight bytes, whose last four are its length. */
+    private static byte[] withoutFrames(byte[] framed) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        for (ByteBuffer rest = ByteBuffer.wrap(framed); rest.remaining() >= Long.BYTES; ) {
+            int length = (int) Math.min(Integer.toUnsignedLong((int) rest.getLong()), rest.remaining());
+            text.write(framed, rest.position(), length);
+            rest.position(rest.position() + length);
+        }
+        return text.toByteArray();
+    }
+
+    public CompletableFuture<?> rename(String id, String name) {
+        return post(id, "rename?name=" + URLEncoder.encode(name, StandardCharsets.UTF_8));
+    }
+
+    /** Removes a stopped container, but not its volumes. */
+    public CompletableFuture<?> remove(String id) {
+        return send(HttpMethod.DELETE, "/containers/" + id, new Exchange(null), CHANGE);
+    }
+
+    /** Gives a container the restart policy {@code unless-stopped}. */
+    public CompletableFuture<?> restartUnlessStopped(String id) {
+        Exchange exchange = new Exchange(null);
+        exchange.requestBody = "{\"RestartPolicy\": {\"Name\": \"unless-stopped\"}}";
+        return send(HttpMethod.POST, "/containers/" + id + "/update", exchange, answerTimeout);
     }
 
     /** Starts a container. Succeeds if it is already running. */
@@ -167,8 +223,15 @@ public final class EngineClient implements AutoCloseable {
         if (to == null || loop.isShuttingDown()) {
             return CompletableFuture.failedFuture(new IOException("the engine is not connected"));
         }
-        FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, Unpooled.EMPTY_BUFFER);
-        request.headers().set(HttpHeaderNames.HOST, "localhost").set(HttpHeaderNames.CONTENT_LENGTH, 0);
+        FullHttpRequest request = new DefaultFullHttpRequest(
+                HttpVersion.HTTP_1_1,
+                method,
+                path,
+                Unpooled.copiedBuffer(exchange.requestBody, StandardCharsets.UTF_8));
+        request.headers()
+                .set(HttpHeaderNames.HOST, "localhost")
+                .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
+                .set(HttpHeaderNames.CONTENT_LENGTH, request.content().readableBytes());
         exchange.mayBeMissing = method.equals(HttpMethod.GET) && exchange.lines == null;
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
@@ -257,6 +320,8 @@ public final class EngineClient implements AutoCloseable {
         private final CompletableFuture<JsonNode> result = new CompletableFuture<>();
         private final @Nullable Lines lines;
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        private String requestBody = "";
+        private Parser parser = Json::parse;
         private boolean mayBeMissing;
         private int status;
 
@@ -314,7 +379,7 @@ public final class EngineClient implements AutoCloseable {
             if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
                 throw new IOException("it returned " + status + " " + UntrustedText.printable(excerpt()));
             }
-            return Json.parse(body.toByteArray());
+            return parser.parse(body.toByteArray());
         }
 
         private String excerpt() {

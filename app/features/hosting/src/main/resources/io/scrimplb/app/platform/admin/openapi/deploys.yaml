@@ -14,6 +14,36 @@ paths:
                   applications: {$ref: "#/components/schemas/Names"}
                   running: {$ref: "#/components/schemas/Names"}
   /api/v1/deploys/{name}:
+    get:
+      summary: What a deploy must know about the containers of an application
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}, example: unknown}
+      responses:
+        "200":
+          description: The texts are empty unless labels define the application
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name-label, service, serving, names, obstacles, restriction, canary, previous]
+                properties:
+                  name-label: {type: string, description: The value of the label scrimp.name that a new container needs}
+                  service: {type: string, description: "PROJECT/SERVICE, if Compose has created the containers"}
+                  serving: {type: integer, description: The number of containers that a deploy would replace}
+                  names: {$ref: "#/components/schemas/Names"}
+                  obstacles:
+                    type: array
+                    description: What a second container cannot have at the same time
+                    items:
+                      type: object
+                      required: [text, reason]
+                      properties:
+                        text: {type: string, description: "The port, path or address. Empty for an unnamed volume"}
+                        reason: {type: string}
+                  restriction: {type: string, description: "Why the containers can only be restarted in place, or empty"}
+                  canary: {type: boolean}
+                  previous: {type: boolean, description: Whether a container is kept for a rollback}
+        default: {$ref: "#/components/responses/Error"}
     post:
       summary: Start a deploy, as 'scrimp deploy' does. It is abandoned unless it is renewed every ten seconds. Returns 409 if another deploy is running
       parameters:
@@ -33,6 +63,9 @@ paths:
                 drain-timeout: {type: string, example: 30s}
                 wait-for-streams: {type: boolean}
                 restart-containers: {type: boolean, description: Restarts the containers of the application while the requests are held}
+                containers:
+                  enum: [replace, replace-in-place, resize-canary, promote, roll-back]
+                  description: Moves the application to other containers. For a replacement, create them once the state is `ready`
       responses:
         "200": {$ref: "#/components/responses/Deploy"}
         default: {$ref: "#/components/responses/Error"}
@@ -44,7 +77,7 @@ paths:
         - {name: id, in: query, required: true, schema: {type: string}, example: 1f}
         - name: signal
           in: query
-          description: The values succeeded and failed report the result of the restart
+          description: The values succeeded and failed report the result of your command
           schema: {enum: [alive, succeeded, failed, aborted]}
       responses:
         "200": {$ref: "#/components/responses/Deploy"}
@@ -80,7 +113,7 @@ components:
             required: [id, state, lines, detail]
             properties:
               id: {type: string}
-              state: {enum: [working, holding, done, failed], description: The restart may begin once the state is `holding`}
+              state: {enum: [working, holding, ready, done, failed], description: Your command may begin once the state is `holding` or `ready`}
               lines: {type: array, items: {type: string}, description: Progress messages. The last line is the result}
               warnings: {type: array, items: {type: string}, description: The lines that must not be overlooked}
               detail: {type: string, description: What the deploy is waiting for}

@@ -1,0 +1,134 @@
+package io.scrimplb.app.hosting.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.hosting.containers.Obstacle;
+import io.scrimplb.app.hosting.deploy.ContainerSurvey;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What becomes of the user's command. */
+class DeployPlanTest {
+    private String project = """
+            {"name": "site", "services": {
+              "shop": {"depends_on": {"migrate": {}}, "ports": [{"published": "8080"}], "volumes": [{"target": "/data"}]},
+              "migrate": {"depends_on": {"db": {}}}, "db": {}, "worker": {"depends_on": {"db": {}, "queue": {}}}, "queue": {}}}
+            """;
+    private List<Obstacle> obstacles = List.of();
+    private String restriction = "";
+    private int serving = 1;
+
+    @Test
+    void composeUpdatesTheDependenciesFirstAndTheOtherServicesLast() {
+        DeployPlan plan = plan("sudo TAG=2 docker compose -f up -p site up --wait --pull always --force-recreate");
+
+        String compose = "sudo TAG=2 docker compose -f up -p site up -d ";
+        assertThat(lines(plan))
+                .containsExactly(
+                        compose + "--pull=always db migrate",
+                        compose + "--no-recreate --scale=shop=2 --pull=always shop",
+                        compose + "--no-deps --wait --pull=always --force-recreate queue worker");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "docker compose up -d --no-deps shop, docker compose up -d --no-recreate --scale=shop=4 --no-deps shop",
+        "docker-compose up --no-deps -d -t 5 --scale shop=2 shop, docker-compose up -d --no-recreate --scale=shop=5 --no-deps -t 5 shop"
+    })
+    void theNewReplicasAreAddedToTheRunningOnes(String typed, String run) {
+        serving = 3;
+        assertThat(lines(plan(typed))).containsExactly(run);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "./deploy.sh",
+                "docker compose up",
+                "docker compose restart shop",
+                "docker compose up -d worker",
+                "docker compose up -d --no-recreate",
+                "docker --host other compose up -d",
+                "docker",
+                "docker compose",
+                "docker compose -f"
+            })
+    void anyOtherCommandRunsInPlaceAsItWasTyped(String typed) {
+        DeployPlan plan = plan(typed);
+
+        assertThat(plan.action()).isEmpty();
+        assertThat(lines(plan)).containsExactly(typed);
+        assertThat(plan.obstacle()).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"name\": \"other\", \"services\": {\"shop\": {}}}",
+                "name: site",
+                "{\"name\": \"site\", \"services\": {\"shop\": {\"container_name\": \"shop\"}}}"
+            })
+    void anotherProjectAnUnreadableOneAndAFixedNameRestartInPlace(String description) {
+        project = description;
+        assertThat(plan("docker compose up -d").action()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "8080, NONE, false",
+        "9090, NONE, true",
+        "/data, NONE, false",
+        "/data, SIDE_BY_SIDE, true",
+        "'', SIDE_BY_SIDE, false"
+    })
+    void anObstacleCountsIfTheNewContainerWantsTheSame(String text, DeployPlan.Choice choice, boolean sideBySide) {
+        obstacles = List.of(new Obstacle(text, "has it"));
+        assertThat(plan("docker compose up -d", choice).isSideBySide()).isEqualTo(sideBySide);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--name shop, --name shop-scrimp-next", "--name=shop, --name=shop-scrimp-next", "--name new, --name new"
+    })
+    void runGetsTheApplicationsNameAndAFreeContainerName(String typed, String run) {
+        assertThat(lines(plan("podman run -dit " + typed + " image shop")))
+                .containsExactly("podman run --label scrimp.name=web -dit " + run + " image shop");
+    }
+
+    @Test
+    void runMustReturn() {
+        assertThatThrownBy(() -> plan("docker run image")).hasMessageContaining("add -d");
+    }
+
+    @Test
+    void aRestrictionHoldsWhateverTheUserChooses() {
+        restriction = "the socket is read-only";
+        assertThat(plan("docker run -d image", DeployPlan.Choice.SIDE_BY_SIDE).action())
+                .isEmpty();
+    }
+
+    private DeployPlan plan(String typed) {
+        return plan(typed, DeployPlan.Choice.NONE);
+    }
+
+    private DeployPlan plan(String typed, DeployPlan.Choice choice) {
+        var survey =
+                new ContainerSurvey("web", "site/shop", serving, List.of("shop"), obstacles, restriction, false, false);
+        return DeployPlan.of(
+                List.of(typed.split(" ")),
+                survey,
+                choice,
+                (command, captured) -> CompletableFuture.completedFuture(new CommandRunner.Result(0, project)));
+    }
+
+    private static List<String> lines(DeployPlan plan) {
+        return Stream.concat(plan.commands().stream(), plan.afterwards().stream())
+                .map(words -> String.join(" ", words))
+                .toList();
+    }
+}
