@@ -73,9 +73,9 @@ public enum AccessProblem implements ProblemCode {
             "The login {name} admits nobody by e-mail address",
             "A user was refused, because {issuer} has not marked any address as verified. Pocket ID and Authentik do"
                     + " not by default, and Microsoft Entra ID never does.",
-            "Mark the addresses as verified at the provider, and log out and in again. Or list 'groups' instead of"
-                    + " 'emails'. If users cannot choose their own address there, you can set oidc.trust-emails to"
-                    + " true instead.")),
+            "List 'groups' instead of 'emails'. To keep 'emails', first stop users from changing their own address at"
+                    + " the provider, which Pocket ID allows by default (ALLOW_OWN_ACCOUNT_EDIT). Then mark the"
+                    + " addresses as verified there and log out and in again, or set oidc.trust-emails to true.")),
     LOGIN_WITHOUT_EMAIL(error(
             "login",
             "The login {name} admits nobody by e-mail address",
