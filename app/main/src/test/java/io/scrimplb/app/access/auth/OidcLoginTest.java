@@ -97,6 +97,10 @@ class OidcLoginTest {
         TestCertificateAuthority authority = TestCertificateAuthority.root("private");
         authority.issue("localhost").write(directory.resolve("chain.pem"), directory.resolve("key.pem"));
         Files.writeString(directory.resolve("ca.pem"), TestCertificateAuthority.pem(authority.certificate()));
+        startBalancer();
+    }
+
+    private void startBalancer() throws Exception {
         LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), TestTimeouts.ENVIRONMENT, List.of())
                 .load(new LoadRequest(
                         Optional.of(configure("@example.com")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
@@ -115,6 +119,7 @@ class OidcLoginTest {
                    {'name': 'sso', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
                    {'name': 'second', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
                    {'name': 'strict', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
+                   {'name': 'mixed', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', CLIENT}},
                    {'name': 'trusting', 'domains': '*.test', 'oidc': {'issuer': 'ISSUER', 'trust-emails': true, CLIENT}},
                    {'name': 'public', 'domains': '*.test', 'oidc': {'issuer': 'https://accounts.invalid', CLIENT}},
                    {'name': 'served', 'domains': '*.test', 'headers': ['X-Webauth-User'], 'oidc': {'issuer': 'SERVED', 'ca': 'DIR/ca.pem', CLIENT}},
@@ -133,6 +138,7 @@ class OidcLoginTest {
                    {APP 'groups.test', 'name': 'c', 'paths': '/c', 'filters': [{'auth': {'login': 'sso', 'groups': 'admins', 'emails': '@example.com'}}]},
                    {APP 'changing.test', 'name': 'changing', 'filters': [{'auth': {'login': 'sso', 'emails': 'CHANGING'}}]},
                    {APP 'strict.test', 'name': 'strict', 'filters': [{'auth': {'login': 'strict', 'emails': '@example.com'}}]},
+                   {APP 'mixed.test', 'name': 'mixed', 'filters': [{'auth': {'login': 'mixed', 'emails': '@example.com'}}]},
                    {APP 'trusting.test', 'name': 'trusting', 'filters': [{'auth': {'login': 'trusting', 'emails': '@example.com'}}]},
                    {APP 'world.test', 'name': 'world', 'filters': [{'auth': {'login': 'public'}}]},
                    {APP 'served.test', 'name': 'served', 'filters': [{'auth': {'login': 'served', 'emails': '*'}}]},
@@ -510,11 +516,26 @@ class OidcLoginTest {
         assertThat(refusal.status()).isEqualTo(403);
         assertThat(refusal.body()).contains("trust-emails");
         await().until(() -> admin("status").contains("The login strict admits nobody"));
-        assertThat(admin("status")).contains("trust-emails");
+        assertThat(admin("status")).containsSubsequence("'groups'", "ALLOW_OWN_ACCOUNT_EDIT", "trust-emails");
 
         newBrowser();
         assertThat(logIn(page, claims -> {}).status()).isEqualTo(200);
         await().until(() -> !admin("status").contains("The login strict admits nobody"));
+    }
+
+    @Test
+    void aSessionFromBeforeARestartShowsThatTheProviderVerifiesAddresses() throws Exception {
+        String page = "https://mixed.test/";
+        assertThat(logIn(page).status()).isEqualTo(200);
+
+        balancer.close();
+        startBalancer();
+        await().until(() -> browser.open(page).status() == 200);
+        newBrowser();
+        assertThat(logIn(page, claims -> claims.put("email_verified", false)).status())
+                .isEqualTo(403);
+
+        assertThat(admin("status")).doesNotContain("The login mixed admits nobody");
     }
 
     /** Microsoft Entra ID sends no mark at all. */

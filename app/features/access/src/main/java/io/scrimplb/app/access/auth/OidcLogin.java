@@ -71,7 +71,7 @@ final class OidcLogin implements Login {
     private final String logout;
     private final AtomicBoolean warnedOfLongUrl = new AtomicBoolean();
 
-    /** Whether somebody has logged in with a usable address. Other users without one are then no sign of a fault. */
+    /** Whether somebody has shown a usable address, at a login or in a session that may be older than this process. Other users without one are then no sign of a fault. */
     private volatile boolean providerGivesAddresses;
 
     /** When a user was last refused for want of an address, in seconds since the epoch. */
@@ -104,6 +104,9 @@ final class OidcLogin implements Login {
     public @Nullable LocalReply check(AuthSpec rule, FilteredRequest request) {
         BrowserRequest browser = new BrowserRequest(request);
         Sessions.Known known = sessions.of(browser);
+        if (known != null) {
+            noteAddressOf(known.session().user());
+        }
         if (known != null && known.session().user().fits(rule)) {
             for (int i = 0; i < known.headers().size(); i++) {
                 request.editRequest(known.headers().get(i));
@@ -128,6 +131,13 @@ final class OidcLogin implements Login {
                         provider.discovery(),
                         (later, found) -> found == null ? UNAVAILABLE : begin(rule, later, found, keys))
                 : LoginPages.NO_SESSION;
+    }
+
+    private void noteAddressOf(User user) {
+        // Reading first spares every request a write to a field that all event loops share.
+        if (!providerGivesAddresses && !user.email().isEmpty()) {
+            providerGivesAddresses = true;
+        }
     }
 
     @Override
@@ -231,9 +241,7 @@ final class OidcLogin implements Login {
     }
 
     private LocalReply logIn(User user, LoginAttempt attempt, BrowserRequest browser, SessionKeys keys) {
-        if (!user.email().isEmpty()) {
-            providerGivesAddresses = true;
-        }
+        noteAddressOf(user);
         Sessions.Known earlier = sessions.of(browser);
         Session session = Session.of(user, attempt, earlier == null ? null : earlier.session(), sessions.now());
         int passed = session.user().listableGroups().size();
