@@ -18,7 +18,8 @@ final class DigitalOceanActuator implements Actuator {
     private static final int MAX_PAGES = 40;
 
     /** What a token needs to create a droplet. DigitalOcean's refusal does not say which scope is missing. */
-    private static final String SCOPES = "droplet:create, tag:create, image:read, ssh_key:read and vpc:read";
+    private static final String SCOPES =
+            "droplet:create, droplet:read, tag:create, actions:read, image:read, regions:read, sizes:read, ssh_key:read and vpc:read";
 
     @JsonNaming(SnakeCaseStrategy.class)
     private record NewDroplet(

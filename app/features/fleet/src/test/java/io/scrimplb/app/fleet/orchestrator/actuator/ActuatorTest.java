@@ -103,7 +103,8 @@ class ActuatorTest {
             assertThatThrownBy(
                             () -> actuator(ProviderType.DIGITALOCEAN, api.url()).add(ORDER))
                     .isInstanceOf(OrderRejectedException.class)
-                    .hasMessageContainingAll("not authorized", "tag:create");
+                    .hasMessageContainingAll(
+                            "not authorized", "tag:create", "regions:read", "sizes:read", "actions:read");
         }
     }
 
