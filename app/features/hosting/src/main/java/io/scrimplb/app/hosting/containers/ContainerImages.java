@@ -8,9 +8,11 @@ import io.scrimplb.app.hosting.containers.engine.ImageOrigin;
 import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -20,7 +22,8 @@ import java.util.stream.Collectors;
  * Finds the labels and variables of the containers' images, and remembers them across restarts.
  *
  * <p>With the containerd store, a build drops the old image while its containers run. An image's ID is a digest of its
- * content, so what was once seen under that ID stays true. Not thread-safe; belongs to the watcher's worker.
+ * content, so what was once seen under that ID stays true. But it includes only the variables that were
+ * wanted then, so each process asks the engine first. Not thread-safe; belongs to the watcher's worker.
  */
 final class ContainerImages {
     /** A larger description is not saved, so that one image cannot make the file too large for all. */
@@ -34,6 +37,9 @@ final class ContainerImages {
     private final Executor worker;
     private final Optional<SavedState> file;
     private final Map<String, Image> byId = new TreeMap<>();
+
+    /** The IDs that were loaded from the file, and about which this process has not asked the engine yet. */
+    private final Set<String> unconfirmed = new HashSet<>();
 
     /** @param files empty if this process has no state directory */
     ContainerImages(EngineClient engine, Executor worker, Optional<SavedStates> files) {
@@ -49,6 +55,7 @@ final class ContainerImages {
         file.map(saved -> saved.readLines(Saved.CODEC.decoder()::decode))
                 .orElse(List.of())
                 .forEach(saved -> byId.put(saved.id(), new Image(saved.labels(), saved.variables(), Optional.empty())));
+        unconfirmed.addAll(byId.keySet());
     }
 
     /**
@@ -58,11 +65,16 @@ final class ContainerImages {
      */
     CompletableFuture<Image> of(Container container, JsonNode inspection) {
         Image known = byId.get(container.image());
-        if (known != null) {
+        if (known != null && !unconfirmed.contains(container.image())) {
             return CompletableFuture.completedFuture(known);
         }
         return engine.get("/images/" + container.image() + "/json")
-                .thenCompose(json -> json.isObject() ? parsed(json) : rebuiltWithoutChange(inspection))
+                .thenCompose(json -> {
+                    if (json.isObject()) {
+                        return parsed(json);
+                    }
+                    return known == null ? rebuiltWithoutChange(inspection) : CompletableFuture.completedFuture(known);
+                })
                 .thenApplyAsync(image -> remember(container.image(), image), worker);
     }
 
@@ -80,8 +92,11 @@ final class ContainerImages {
     }
 
     private Image remember(String id, Image image) {
-        if (image.failure().isEmpty() && byId.put(id, image) == null) {
-            save();
+        if (image.failure().isEmpty()) {
+            unconfirmed.remove(id);
+            if (!image.equals(byId.put(id, image))) {
+                save();
+            }
         }
         return image;
     }

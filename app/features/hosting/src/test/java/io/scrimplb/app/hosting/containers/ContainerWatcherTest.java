@@ -14,6 +14,8 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -27,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -380,6 +383,36 @@ final class ContainerWatcherTest {
         watch();
 
         awaitAnnounced("blog-web/web-1");
+    }
+
+    /** The saved description has only what the release that saved it was interested in. */
+    @Test
+    void aSavedImageIsUsedOnlyOnceTheEngineHasDroppedIt() throws IOException {
+        try (SavedStates files = savedStates()) {
+            files.file("container-images" + SavedStates.NOT_BACKED_UP, "")
+                    .save(() -> "{\"id\":\"sha256:web-1\",\"labels\":{},\"variables\":{}}\n")
+                    .join();
+        }
+        engine.runFromImage(web("web-1"), "scrimp.name=vault");
+        engine.listen();
+        awaitAnnouncedAfterRestart("blog-web/web-1");
+
+        engine.rebuild("web-1");
+        awaitAnnouncedAfterRestart("blog-web/web-1");
+    }
+
+    private SavedStates savedStates() {
+        return new SavedStates(new StateDirectory(directory.resolve("state")), Worker::named);
+    }
+
+    private void awaitAnnouncedAfterRestart(String identity) {
+        watcher.close();
+        announced.clear();
+        try (SavedStates files = savedStates()) {
+            watcher = engine.watcher(Optional.of(files));
+            startWatching();
+            awaitAnnounced(identity);
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.engine.EngineClient;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.testing.TestClock;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -110,12 +111,16 @@ public final class ScriptedEngine implements AutoCloseable {
 
     /** Creates a watcher of this engine. Its clock stands still, and its timeouts never expire. */
     public ContainerWatcher watcher() {
+        return watcher(Optional.empty());
+    }
+
+    ContainerWatcher watcher(Optional<SavedStates> files) {
         return new ContainerWatcher(
                 reading(),
                 Map.of("DOCKER_HOST", "unix://" + socket),
                 true,
                 new TraefikConfirmation(),
-                Optional.empty(),
+                files,
                 new EngineClient(NEVER, NEVER, EngineClient.FORWARDER),
                 new ContainerWatcher.Timing(new TestClock(), NEVER));
     }
