@@ -1,7 +1,10 @@
 package io.scrimplb.app.monitoring.console;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Scrimp;
@@ -9,17 +12,19 @@ import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.platform.certificates.TestCertificateAuthority.Issued;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
-/** The forms that upload a certificate and invite a machine, used by keyboard in a real browser. */
+/** The forms that upload a certificate, add a wildcard and invite a machine, used by keyboard in a real browser. */
 @Tag(Part.BROWSERS)
 class ConsoleFormsIT {
     private static final String DIALOG = "dialog[open]";
@@ -76,6 +81,55 @@ class ConsoleFormsIT {
         inspect("upload-remove");
         activate("Remove");
         browser.awaitText("#certificates", "There are no certificates");
+        assertThat(browser.errors()).noneMatch(error -> error.contains("Uncaught"));
+    }
+
+    @Test
+    void aWildcardAtAnyProviderNeedsNoTokenAndItsRecordIsShownAndChecked() throws Exception {
+        assumeModules(FLEET);
+        if (!System.getProperty("user.name").equals("root")) {
+            Prerequisite.missing("this test needs root for port 53");
+        }
+        int resolver = Ports.any();
+        ConsoleCluster machine = rig.closing(new ConsoleCluster(directory, config -> {
+            ObjectNode own = config.withObject("/load-balancer-config").put("listen-address", "127.0.53.9");
+            own.putObject("acme")
+                    .put("directory", "https://127.0.0.1:" + Ports.any() + "/dir")
+                    .putObject("dns")
+                    .put("provider", "built-in")
+                    .put("resolvers", "127.0.0.1:" + resolver);
+        }));
+        logIn(machine.url() + "#/certificates");
+
+        activate("Add a wildcard");
+        browser.type("[name=domain]", "example.com");
+        browser.keys(Keys.TAB, "Any");
+        browser.awaitText(DIALOG, "This needs no token");
+        assertThat(browser.text(DIALOG)).doesNotContain("API token");
+        inspect("wildcard-delegated");
+        activate("Get the certificate");
+        browser.awaitText(DIALOG, "_acme-challenge.example.com. NS ns.example.com.");
+        browser.awaitText(DIALOG, "cannot be checked");
+        inspect("wildcard-record");
+        activate("Close");
+        browser.awaitText("#wildcards", "Any provider, with an NS record");
+
+        // Stands in for a resolver that follows the new NS record.
+        rig.installed(
+                "dnsmasq",
+                "dnsmasq-base",
+                directory,
+                Map.of(),
+                "--no-daemon",
+                "--conf-file=/dev/null",
+                "--no-resolv",
+                "--cache-size=0",
+                "--listen-address=127.0.0.1",
+                "--bind-interfaces",
+                "--port=" + resolver,
+                "--server=/_acme-challenge.example.com/127.0.53.9");
+        activate("Check record");
+        browser.awaitText(DIALOG, "the NS record leads to this load balancer");
         assertThat(browser.errors()).noneMatch(error -> error.contains("Uncaught"));
     }
 
