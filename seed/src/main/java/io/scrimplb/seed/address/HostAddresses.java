@@ -98,6 +98,15 @@ public final class HostAddresses {
                 .anyMatch(family -> defaultRoute(family).filter(address::equals).isPresent());
     }
 
+    /** Returns whether the address is on the same interface as the source address of a default route. */
+    public static boolean isOnDefaultInterface(InetAddress address) {
+        String device = interfaceOf(address);
+        return !device.isEmpty()
+                && Stream.of(StandardProtocolFamily.INET, StandardProtocolFamily.INET6)
+                        .flatMap(family -> defaultRoute(family).stream())
+                        .anyMatch(source -> interfaceOf(source).equals(device));
+    }
+
     /**
      * Returns the addresses at which other hosts could reach this one, among those that the resolver {@code ipv4},
      * {@code ipv6} or {@code interface:NAME} chooses from. Returns an empty list for other resolvers.

@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
+import io.scrimplb.proxy.spec.ListenerSpec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -49,6 +50,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private boolean running;
     private volatile @Nullable DnsService service;
     private List<InetAddress> challengeAddresses = List.of();
+    private volatile boolean applicationHasChallengePort;
     private volatile long cachedUntilNanos = System.nanoTime();
 
     /**
@@ -123,6 +125,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private synchronized void activate() {
         if (running && service == null) {
             service = new DnsService(dns, virtualAddresses(), reachableAt, cluster.get(), peers, ready, metrics);
+            service.setChallengePortNeeded(applicationHasChallengePort);
             service.start(replacing);
         }
     }
@@ -163,6 +166,27 @@ public final class DnsFeature implements Feature, OwnNameServers {
         if (service != null) {
             service.answerChallengesAt(listenAddresses);
         }
+    }
+
+    /**
+     * Leaves the port for challenges to an application that listens on it, because a wildcard can be proved in another
+     * way. Call it on the control thread, before the proxy binds these listeners. Blocks briefly if it closes the port.
+     */
+    void makeWayFor(List<ListenerSpec> listeners) {
+        boolean needed = listeners.stream().anyMatch(listener -> listener.port() == DnsService.CHALLENGE_PORT);
+        if (needed != applicationHasChallengePort) {
+            synchronized (this) {
+                applicationHasChallengePort = needed;
+                if (service != null) {
+                    service.setChallengePortNeeded(needed);
+                }
+            }
+        }
+    }
+
+    @Override
+    public boolean isDisplacedByApplication() {
+        return applicationHasChallengePort && dns.server().isEmpty();
     }
 
     /**

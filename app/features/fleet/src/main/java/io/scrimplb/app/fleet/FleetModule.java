@@ -25,6 +25,7 @@ import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
+import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -127,6 +128,12 @@ public final class FleetModule implements FeatureModule {
         balancer.add(FeatureGroup.DNS, dns);
         balancer.add(FeatureGroup.DNS_EXPIRY, Feature.onLeave(dns::awaitResolvers));
         balancer.extend(new BalancerExtension() {
+            @Override
+            public ProxySpec bind(ProxySpec spec) {
+                dns.makeWayFor(spec.listeners());
+                return spec;
+            }
+
             @Override
             public boolean expectsClients() {
                 return !dns.isOnlyNameServer();

@@ -8,12 +8,14 @@ import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.app.it.rig.Admin;
 import io.scrimplb.app.it.rig.Dig;
+import io.scrimplb.app.it.rig.Fabric;
 import io.scrimplb.app.it.rig.Knot;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.Waiting;
 import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.main.balancer.InProcessBalancer;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Claims;
@@ -272,6 +274,72 @@ class DnsChallengeIT {
                 .contains("works", "_acme-challenge.example.com. NS ns.example.com.");
         assertThat(new Dig(List.of(), "127.0.53.8", 53).addresses("other.test", "A"))
                 .containsExactly("127.0.53.3");
+    }
+
+    @Test
+    void anApplicationGetsPort53AndAWildcardHasItAgainAfterwards() throws Exception {
+        assumeModules(FLEET);
+        if (!System.getProperty("user.name").equals("root")) {
+            Prerequisite.missing("this test needs root for port 53");
+        }
+        int pihole = Ports.any();
+        startResolver("127.0.0.1", pihole, "--address=/other.test/127.0.53.3");
+        InProcessBalancer lb = rig.closing(new InProcessBalancer(directory.resolve("lb")));
+        String keys = """
+                listen-address: 127.0.53.7, allowed-listen-ports: 53,
+                acme: {directory: 'https://127.0.0.1:%d/dir', dns: {provider: built-in, resolvers: '127.0.0.1:%d'}}
+                """.formatted(Ports.any(), pihole);
+        lb.start(keys);
+        assertThat(lb.admin("PUT /api/v1/wildcards/*.example.com", "{'provider': 'built-in'}")
+                        .status())
+                .isEqualTo(200);
+        Dig dig = new Dig(List.of(), "127.0.53.7", 53);
+        awaitChallengeServer(dig);
+
+        lb.admin("POST /api/v1/local-applications", "{'application': 'pihole=" + pihole + "/udp@53'}")
+                .json();
+        dig.await("other.test", "127.0.53.3");
+        assertThat(lb.admin("GET /api/v1/status", "").body())
+                .contains("The wildcard *.example.com cannot use port 53", "token")
+                .doesNotContain("another program", "cannot be bound");
+        assertThat(lb.admin("GET /api/v1/wildcards/*.example.com/delegation", "")
+                        .body())
+                .contains("unreachable", "token");
+
+        lb.close();
+        lb.start(keys);
+        dig.await("other.test", "127.0.53.3");
+
+        assertThat(lb.admin("DELETE /api/v1/local-applications/pihole", "").status())
+                .isEqualTo(200);
+        awaitChallengeServer(dig);
+        assertThat(lb.admin("GET /api/v1/status", "").body()).doesNotContain("cannot use port 53");
+    }
+
+    @Test
+    void challengesAreAnsweredAtThePrivateAddressesOfTheDefaultInterfaceOnly() throws Exception {
+        assumeModules(FLEET);
+        Fabric fabric = rig.closing(Fabric.createOrSkip(Fabric.PUBLIC));
+        fabric.server("droplet", 1);
+        fabric.secondSwitch("droplet");
+        // DigitalOcean delivers the traffic of a reserved IP to such an anchor address.
+        fabric.output("droplet", "ip", "addr", "add", "10.17.0.5/16", "dev", "eth0");
+        fabric.output("droplet", "ip", "addr", "add", "10.110.0.2/20", "dev", "eth1");
+        Path file = Files.writeString(directory.resolve("lb.json"), """
+                {"load-balancer-config": {"state-dir": "%s", "acme": {
+                  "agree-to-terms": true, "directory": "https://127.0.0.1:1/dir", "delegated-wildcards": ["*.example.com"]}}}
+                """.formatted(directory.resolve("state")));
+        rig.scrimp("lb", "-c", file.toString()).under(fabric.on("droplet")).start();
+
+        awaitChallengeServer(new Dig(fabric.on("droplet"), fabric.address(1), 53));
+        awaitChallengeServer(new Dig(fabric.on("droplet"), "10.17.0.5", 53));
+        assertThat(fabric.output("droplet", "ss", "-Hlun")).doesNotContain("10.110.0.2:53 ");
+    }
+
+    private static void awaitChallengeServer(Dig dig) {
+        Waiting.until(
+                "the built-in name server answers",
+                () -> dig.ask("_acme-challenge.example.com", "TXT").contains("status: NOERROR"));
     }
 
     private void startResolver(String address, int port, String rule) throws IOException {

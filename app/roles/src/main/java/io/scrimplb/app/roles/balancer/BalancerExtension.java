@@ -20,7 +20,8 @@ import java.util.Optional;
 public interface BalancerExtension {
     /**
      * Lets this extension modify a spec before the proxy receives it, for example to add filters. Called on the control
-     * thread. Only the first call, which precedes the opening of the ports, may block for a limited time.
+     * thread. Only the first call, which precedes the opening of the ports, may block for a limited time. A later call may
+     * wait briefly for a port to close.
      */
     default ProxySpec bind(ProxySpec spec) {
         return spec;

@@ -19,4 +19,7 @@ public interface OwnNameServers {
      * @param listenAddresses the addresses on which the load balancer serves clients; empty to close the port
      */
     void answerChallengesAt(List<InetAddress> listenAddresses);
+
+    /** Returns whether challenges cannot be answered, because an application listens on port 53. Does not block. */
+    boolean isDisplacedByApplication();
 }

@@ -18,6 +18,12 @@ public enum AcmeProblem implements ProblemCode {
             "So many certificates were ordered in the last three hours that more would exceed the CA's limit. This one"
                     + " will be ordered at {time}.",
             "A wildcard certificate covers many names with one order.")),
+    WILDCARD_PORT_USED_BY_APPLICATION(warning(
+            "certificate",
+            "The wildcard {name} cannot use port 53",
+            "One of your applications listens on port 53, so the CA cannot validate {name} through its NS record.",
+            "Give the wildcard your DNS provider's token instead: in the console, or by moving it to acme.wildcards and"
+                    + " setting acme.dns. Or give the application another listen-port.")),
     ACME_ORDERS_PAUSED(error(
             "certificate",
             "The order for {name} has to wait",

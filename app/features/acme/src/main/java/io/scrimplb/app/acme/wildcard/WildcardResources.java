@@ -79,6 +79,14 @@ final class WildcardResources {
         if (!wildcards.isDelegated(name) || !wildcards.hasNameServer()) {
             return Reply.text(404, "there is no such wildcard that uses the built-in name server");
         }
+        if (wildcards.lacksPort()) {
+            return Reply.jsonLine(
+                    200,
+                    new Checked(
+                            Delegation.recordFor(name),
+                            Delegation.State.UNREACHABLE,
+                            "one of your applications listens on port 53; use your DNS provider's token instead"));
+        }
         var silence = new Delegation.Finding(
                 Delegation.State.UNKNOWN, "no answer arrives through the NS record; " + Delegation.portAdvice());
         Delegation.Finding finding = Worker.callOnce(

@@ -1,8 +1,10 @@
 package io.scrimplb.app.acme.wildcard;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.sealed.NamedSecrets;
 import io.scrimplb.app.acme.wildcard.WildcardResources.Account;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.platform.dnsprovider.Delegation;
 import io.scrimplb.app.platform.dnsprovider.DnsProvider;
@@ -71,6 +73,23 @@ public final class Wildcards implements Feature, BalancerExtension {
 
     boolean hasNameServer() {
         return balancer.find(OwnNameServers.class).isPresent();
+    }
+
+    /** Returns whether an application has the port on which delegated challenges would be answered. */
+    boolean lacksPort() {
+        return balancer.find(OwnNameServers.class)
+                .filter(OwnNameServers::isDisplacedByApplication)
+                .isPresent();
+    }
+
+    private List<Problem> problems() {
+        if (!lacksPort()) {
+            return List.of();
+        }
+        return names().stream()
+                .filter(this::isDelegated)
+                .map(name -> AcmeProblem.WILDCARD_PORT_USED_BY_APPLICATION.about(name))
+                .toList();
     }
 
     /** Returns the challenge records of the cluster's own name servers. */
@@ -147,6 +166,7 @@ public final class Wildcards implements Feature, BalancerExtension {
     public void open(FeatureContext context) {
         table.open();
         followDelegated();
+        context.addProblems(this::problems);
         context.addResources(new WildcardResources(this).resources());
     }
 

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,27 +35,35 @@ final class ChallengeServer implements AutoCloseable {
     private final int port;
     private final Map<InetAddress, DnsServer> servers = new HashMap<>();
     private Map<String, String> challenges = Map.of();
+    private boolean yielding;
     private boolean closed;
 
     ChallengeServer(int port) {
         this.port = port;
     }
 
-    /** Replaces "all addresses" by those at which queries from the Internet arrive, directly or through NAT. */
+    /**
+     * Replaces "all addresses" by those at which queries from the Internet arrive, directly or through NAT. NAT may lead to
+     * any private address of the default route's interface, as with DigitalOcean's reserved IPs. Those other than the
+     * route's own come last, because the number of addresses is limited.
+     */
     static List<InetAddress> publicFacing(List<InetAddress> listenAddresses) {
         if (listenAddresses.stream().noneMatch(InetAddress::isAnyLocalAddress)) {
             return listenAddresses;
         }
         return HostAddresses.all().stream()
                 .filter(HostAddresses::isForOthers)
-                .filter(address -> !PrivateAddresses.isPrivate(address) || HostAddresses.isDefault(address))
+                .filter(address -> !PrivateAddresses.isPrivate(address) || HostAddresses.isOnDefaultInterface(address))
+                .sorted(Comparator.comparing(
+                        address -> PrivateAddresses.isPrivate(address) && !HostAddresses.isDefault(address)))
                 .toList();
     }
 
     /** Listens at these addresses and at no others. Returns a problem if one cannot be bound; call it again to retry. */
     synchronized Optional<Problem> listenAt(List<InetAddress> addresses) {
-        List<InetAddress> wanted =
-                closed ? List.of() : addresses.stream().limit(MAX_ADDRESSES).toList();
+        List<InetAddress> wanted = closed || yielding
+                ? List.of()
+                : addresses.stream().limit(MAX_ADDRESSES).toList();
         for (InetAddress open : List.copyOf(servers.keySet())) {
             if (!wanted.contains(open)) {
                 Objects.requireNonNull(servers.remove(open)).close();
@@ -71,6 +80,14 @@ final class ChallengeServer implements AutoCloseable {
             }
         }
         return problem;
+    }
+
+    /** Closes the port at once and keeps it closed, or lets the next {@link #listenAt} open it again. */
+    synchronized void setYielding(boolean toApplication) {
+        yielding = toApplication;
+        if (toApplication) {
+            listenAt(List.of());
+        }
     }
 
     private DnsServer create(InetAddress address) {

@@ -48,6 +48,9 @@ public final class DnsService implements AutoCloseable {
     /** The peer topic for DNS heartbeats. */
     public static final String TOPIC = "dns";
 
+    /** The port on which challenges are answered. Resolvers know no other. */
+    public static final int CHALLENGE_PORT = ChallengeServer.DNS_PORT;
+
     private static final Logger log = LoggerFactory.getLogger(DnsService.class);
 
     private static final Duration TICK = Duration.ofMillis(250);
@@ -212,6 +215,11 @@ public final class DnsService implements AutoCloseable {
     /** Answers ACME challenges for these listen addresses within a second, unless a name server is configured. */
     public void answerChallengesAt(List<InetAddress> listenAddresses) {
         challengeAddresses = server == null ? listenAddresses : List.of();
+    }
+
+    /** Says whether an application needs {@link #CHALLENGE_PORT}. If so, blocks briefly until the port is free. */
+    public void setChallengePortNeeded(boolean byApplication) {
+        challengeServer.setYielding(byApplication);
     }
 
     /** @param handover how long after our start the process that we replace may still have the port */
