@@ -6,7 +6,7 @@
 check_deploys() {
   build_image_from_jar
   quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
-  follow_compose 'Add a second machine'
+  quietly type_on server "scrimp invite home --host $public"
   yaml_of Join | sed "s/scrimp-invite-…/$(invitation_from server | sed -n 1p)/" \
     | install -D -m 644 /dev/stdin "$work/home/root/home/admin/scrimp/compose.yaml"
   follow_compose Join home
@@ -102,9 +102,10 @@ END
   same "the other service after the failed deploys" "$worker" "$(inspect_on_server shop-worker-1 .Id)"
 
   deploy_on server 0 'kept for' "cd; $(ci_step 3)"
+  end_load "Compose: two good images, a rollback, and images that answer 500, crash and are missing"
+
   quietly type_on server 'cd ~/shop; TAG=3 docker compose up -d'
   serves_only shop.example.com 3
-  end_load "Compose: two good images, a rollback, and images that answer 500, crash and are missing"
 }
 
 check_compose_canary() {
