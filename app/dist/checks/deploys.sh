@@ -21,6 +21,7 @@ check_container_deploys() {
   make_shop_images home
   check_compose_deploys
   check_compose_canary
+  check_compose_deploys_in_place
   check_deploy_with_fixed_name
   check_run_deploys
   check_run_deploys_in_place
@@ -76,12 +77,17 @@ services:
     image: example/shop:${TAG}
     restart: always
     networks: [default, web]
-    depends_on: [db]
+    depends_on: {migrate: {condition: service_completed_successfully}}
     labels: {scrimp.name: shop, scrimp.domains: shop.example.com}
   worker:
     image: example/shop:${TAG}
+  migrate:
+    image: example/shop:1
+    command: [/busybox, "true"]
+    depends_on: {db: {condition: service_healthy}}
   db:
     image: example/shop:1
+    healthcheck: {test: [CMD, /busybox, "true"], interval: 1s}
 networks:
   web: {external: true}
 END
@@ -91,19 +97,21 @@ END
   deploy_on server 0 'kept for' "cd; $(ci_step 2)"
   serves_only shop.example.com 2
   same "the image of the other service" example/shop:2 "$(inspect_on_server shop-worker-1 .Config.Image)"
-  deploy_on server 0 'is served by shop-shop-1' 'scrimp deploy shop --rollback'
-  serves_only shop.example.com 1
 
   worker=$(inspect_on_server shop-worker-1 .Id)
   deploy_on server 1 'no such table' 'cd ~/shop; TAG=error scrimp deploy shop --timeout 5s -- docker compose up -d'
   deploy_on server 1 'cannot open the database' "cd; $(ci_step crash)"
   deploy_on server 1 'the command has failed' 'cd ~/shop; TAG=missing scrimp deploy shop -- docker compose up -d --pull never'
-  serves_only shop.example.com 1
+  serves_only shop.example.com 2
   same "the other service after the failed deploys" "$worker" "$(inspect_on_server shop-worker-1 .Id)"
+  deploy_on server 0 'is served by shop-shop-1' 'scrimp deploy shop --rollback'
+  serves_only shop.example.com 1
 
   deploy_on server 0 'kept for' "cd; $(ci_step 3)"
   end_load "Compose: two good images, a rollback, and images that answer 500, crash and are missing"
 
+  quietly type_on server 'cd ~/shop; TAG=3 docker compose restart shop'
+  await "the stop of the previous container" prints '' on server docker ps --quiet --filter name=scrimp-previous
   quietly type_on server 'cd ~/shop; TAG=3 docker compose up -d'
   serves_only shop.example.com 3
 }
@@ -120,6 +128,16 @@ check_compose_canary() {
   deploy_on server 0 'kept for' 'scrimp deploy shop --promote'
   serves_only shop.example.com 2
   end_load "Compose: one canary is rolled back, and one is promoted"
+}
+
+check_compose_deploys_in_place() {
+  sed -i 's|^    restart: always|&\n    ports: ["8081:80"]\n    volumes: ["./data:/data"]|' "$work/server/root/home/admin/shop/compose.yaml"
+  quietly type_on server 'cd ~/shop; TAG=2 docker compose up -d'
+  start_posts shop.example.com
+  deploy_on server 1 'stays with' 'cd ~/shop; TAG=error scrimp deploy shop --timeout 5s -- docker compose up -d'
+  deploy_on server 0 'publishes port 8081. Restarting in place' "cd; $(ci_step 1)"
+  serves_only shop.example.com 1
+  end_load "Compose with a published port and a volume: an image that answers 500, and a good one"
 }
 
 check_deploy_with_fixed_name() {

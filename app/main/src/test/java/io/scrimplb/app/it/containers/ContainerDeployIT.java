@@ -93,7 +93,7 @@ class ContainerDeployIT {
         assertThat(deploy(0, "--rollback", "--dry-run")).contains("would be served only from shop-scrimp-previous");
         deploy(0, "--rollback");
         assertServes("v1");
-        assertThat(deploy(1, "--rollback")).contains("deploy the other image");
+        assertThat(deploy(1, "--rollback")).contains("no earlier container is kept");
     }
 
     @Test
@@ -129,12 +129,34 @@ class ContainerDeployIT {
 
     @Test
     @Tag(Part.SCENARIOS)
+    void anUntestedContainerGetsNoVisitorAfterARestartAndTheNextDeployRemovesIt() throws Exception {
+        serve("v1");
+        Scrimp deploy = launch(
+                        ("-- " + docker.program() + " " + runLine("error").replace("--name shop", "--name other"))
+                                .split(" "))
+                .start();
+        deploy.awaitStdout(line -> line.startsWith("waiting until"), "the checks");
+        visitors.close();
+        balancer.process().kill();
+        balancer.process().awaitExit();
+        deploy.kill();
+        balancer = site.again(balancer);
+
+        visit("v1");
+        assertServes("v1");
+        replace(0, "v2");
+        assertThat(engine.states()).containsOnlyKeys("shop", "shop-scrimp-previous");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
     void containersThatShareAVolumeTakeTurnsAndTheOldOneReturnsAfterAFailure() throws Exception {
         serve("-v /data v1");
 
         assertThat(replace(1, "-v /data error", "--timeout", "1s"))
                 .contains("writes to a volume at /data", "holding new requests", "stays with shop");
         assertServes("v1");
+        assertThat(replace(125, "-v /data missing")).doesNotContain("holding");
         assertThat(replace(1, "-v /data v2", "--canary", "10%")).contains("Nothing was changed");
         replace(0, "-v /data v2");
         assertServes("v2");

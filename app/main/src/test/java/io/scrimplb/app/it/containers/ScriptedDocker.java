@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * A program {@code docker} whose {@code run} starts a server on loopback, as a container of a {@link ScriptedEngine}.
+ * A program {@code docker} whose {@code run} and {@code create} start a server on loopback, as a container of a {@link ScriptedEngine}.
  * The last word is the image, and the server answers with it. Images that begin with these words are faulty: {@code
  * error} answers 500, {@code hang} never answers, {@code crash} exits, and {@code missing} does not exist.
  */
@@ -85,8 +85,11 @@ final class ScriptedDocker {
                         .addObject()
                         .put("Destination", path)
                         .put("RW", true));
+        if (words.get(0).equals("create")) {
+            container.withObject("/State").put("Status", "created").put("StartedAt", "0001-01-01T00:00:00Z");
+        }
         if (image.equals("crash")) {
-            container.withObject("/State").put("Status", "exited");
+            container.put("Crashes", true);
         } else {
             rig.closing(TestEndpoint.at(
                     new InetSocketAddress(address, port), (request, in, out) -> answer(id, image, request, in, out)));

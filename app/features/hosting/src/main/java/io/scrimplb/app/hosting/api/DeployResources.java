@@ -141,7 +141,7 @@ public final class DeployResources {
 
     private static String describe(ContainerAction action) {
         return switch (action) {
-            case REPLACE, REPLACE_IN_PLACE -> "new containers";
+            case REPLACE, REPLACE_IN_PLACE, REPLACE_STARTED -> "new containers";
             case RESIZE_CANARY -> "another share";
             case PROMOTE -> "a promotion";
             case ROLL_BACK -> "a rollback";
@@ -161,9 +161,10 @@ public final class DeployResources {
         if (body.has("to") || body.has("restart-containers")) {
             throw new BadValueException("'containers' cannot be combined with 'to' or 'restart-containers'");
         }
-        if (action != ContainerAction.REPLACE && body.has("canary") != (action == ContainerAction.RESIZE_CANARY)) {
+        boolean isSideBySide = action == ContainerAction.REPLACE || action == ContainerAction.REPLACE_STARTED;
+        if (!isSideBySide && body.has("canary") != (action == ContainerAction.RESIZE_CANARY)) {
             throw new BadValueException(
-                    "'canary' is required for resize-canary, and otherwise allowed only for replace");
+                    "'canary' is required for resize-canary, and otherwise allowed only for replace and replace-started");
         }
         return Optional.of(action);
     }

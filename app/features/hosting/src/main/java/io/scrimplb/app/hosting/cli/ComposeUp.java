@@ -1,28 +1,32 @@
 package io.scrimplb.app.hosting.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Divides a {@code docker compose up} into three commands that do the same together, except that one service gets its new
- * containers beside the old ones. Compose itself would stop the old containers first.
+ * Divides a {@code docker compose up} into commands that do the same together, except that one service keeps its old
+ * containers, and only has the new ones created. Compose itself would remove the old containers first.
  */
 final class ComposeUp {
     private static final Set<String> WITH_VALUE = Set.of(
             "--pull", "--scale", "-t", "--timeout", "--wait-timeout", "--attach", "--no-attach", "--exit-code-from");
     private static final Set<String> DETACHING = Set.of("-d", "--detach", "--wait");
     private static final Set<String> WAITING = Set.of("--wait", "--wait-timeout");
-    private static final Set<String> RECREATING =
-            Set.of("--force-recreate", "--always-recreate-deps", "-V", "--renew-anon-volumes");
+    private static final Set<String> RECREATING = Set.of("--force-recreate", "-V", "--renew-anon-volumes");
+
+    /** The options that each command gets in its own way. */
+    private static final Set<String> REWRITTEN =
+            Set.of("-d", "--detach", "--no-deps", "--scale", "--always-recreate-deps");
 
     /** @param value empty for a flag */
     private record Option(String name, String value) {
@@ -72,21 +76,79 @@ final class ComposeUp {
                 Stream.concat(Stream.of("--format", "json"), named.stream()).toList());
     }
 
-    /** Returns whether the command updates a service of the project. */
-    boolean covers(JsonNode project, String service) {
-        return project.path("services").has(service) && (named.isEmpty() || named.contains(service));
+    /** Returns the services that the command updates, each after those on which it depends. */
+    List<String> services(JsonNode project) {
+        Set<String> all = new LinkedHashSet<>();
+        List<String> wanted = named.isEmpty()
+                ? project.path("services")
+                        .propertyStream()
+                        .map(Map.Entry::getKey)
+                        .toList()
+                : named;
+        wanted.forEach(service -> addWithDependencies(project, service, all, new HashSet<>()));
+        return all.stream()
+                .filter(service -> wanted.contains(service) || !has(Set.of("--no-deps")))
+                .toList();
     }
 
-    /** Returns the command for the services on which {@code service} depends, if it has any. */
-    Optional<List<String>> before(JsonNode project, String service) {
+    /** Returns a service and those on which it depends, directly or not. */
+    static Set<String> withDependencies(JsonNode project, String service) {
+        Set<String> all = new LinkedHashSet<>();
+        addWithDependencies(project, service, all, new HashSet<>());
+        return all;
+    }
+
+    private static void addWithDependencies(JsonNode project, String service, Set<String> all, Set<String> visited) {
+        if (project.path("services").has(service) && visited.add(service)) {
+            project.path("services")
+                    .path(service)
+                    .path("depends_on")
+                    .fieldNames()
+                    .forEachRemaining(needed -> addWithDependencies(project, needed, all, visited));
+            all.add(service);
+        }
+    }
+
+    /** Returns the command that builds a service's image, if it is to be built. Its dependencies may use that image too. */
+    Optional<List<String>> build(JsonNode project, String service) {
+        JsonNode definition = project.path("services").path(service);
+        boolean builds = has(Set.of("--build"))
+                || definition.path("pull_policy").asText().equals("build");
+        return Optional.of(command.with("build", List.of(service))).filter(unused -> builds && definition.has("build"));
+    }
+
+    /** Returns the command that updates one service in place, and ends when the services that depend on it may start. */
+    List<String> update(JsonNode project, String service) {
+        Set<String> conditions = project.path("services")
+                .valueStream()
+                .map(other ->
+                        other.path("depends_on").path(service).path("condition").asText())
+                .collect(Collectors.toSet());
+        boolean isJob = conditions.contains("service_completed_successfully");
+        boolean isWanted = named.isEmpty() || named.contains(service);
+        List<String> added = new ArrayList<>(isJob ? List.of("--exit-code-from", service) : List.of("-d"));
+        if (!isJob && conditions.contains("service_healthy") && !has(Set.of("--wait"))) {
+            added.add("--wait");
+        }
+        if (!isWanted && has(Set.of("--always-recreate-deps"))) {
+            added.add("--force-recreate");
+        }
         return up(
-                List.of(),
-                dependencies(project, service),
-                option -> !WAITING.contains(option.name()) && !RECREATING.contains(option.name()));
+                added,
+                service,
+                option -> option.scales(service)
+                        || !(REWRITTEN.contains(option.name())
+                                || (isJob && WAITING.contains(option.name()))
+                                || (!isWanted && RECREATING.contains(option.name()))));
     }
 
-    /** @param running the number of old containers */
-    List<String> beside(JsonNode project, String service, int running) {
+    /**
+     * Returns the command that adds the new containers of a service.
+     *
+     * @param existing the number of its containers, including stopped ones
+     * @param starts whether Compose also starts all of them
+     */
+    List<String> add(JsonNode project, String service, int existing, boolean starts) {
         JsonNode definition = project.path("services").path(service);
         int replicas = options.stream()
                 .filter(option -> option.scales(service) && option.value().matches(".*=[0-9]{1,4}"))
@@ -96,53 +158,20 @@ final class ComposeUp {
                         .path("scale")
                         .asInt(definition.at("/deploy/replicas").asInt(1)));
         return up(
-                        List.of("--no-recreate", "--scale=" + service + "=" + (running + replicas)),
-                        Set.of(service),
-                        option -> !WAITING.contains(option.name())
-                                && !RECREATING.contains(option.name())
-                                && !option.scales(service))
-                .orElseThrow();
+                List.of(
+                        starts ? "-d" : "--no-start",
+                        "--no-recreate",
+                        "--scale=" + service + "=" + (existing + replicas)),
+                service,
+                option -> Stream.of(REWRITTEN, WAITING, RECREATING).noneMatch(names -> names.contains(option.name())));
     }
 
-    /** Returns the command for the remaining services, if there are any. */
-    Optional<List<String>> after(JsonNode project, String service) {
-        Set<String> others = new TreeSet<>(named);
-        if (named.isEmpty()) {
-            project.path("services").fieldNames().forEachRemaining(others::add);
-        }
-        List.copyOf(others).forEach(other -> others.addAll(dependencies(project, other)));
-        others.remove(service);
-        others.removeAll(dependencies(project, service));
-        return up(List.of("--no-deps"), others, option -> !option.name().equals("--no-deps"));
-    }
-
-    private Set<String> dependencies(JsonNode project, String service) {
-        Set<String> found = new TreeSet<>();
-        Deque<String> open =
-                new ArrayDeque<>(has(Set.of("--no-deps")) && !named.isEmpty() ? List.of() : List.of(service));
-        while (!open.isEmpty()) {
-            project.path("services")
-                    .path(open.pop())
-                    .path("depends_on")
-                    .fieldNames()
-                    .forEachRemaining(needed -> {
-                        if (project.path("services").has(needed) && found.add(needed)) {
-                            open.push(needed);
-                        }
-                    });
-        }
-        return found;
-    }
-
-    private Optional<List<String>> up(List<String> added, Set<String> services, Predicate<Option> kept) {
-        Stream<String> own = options.stream()
-                .filter(option -> !Set.of("-d", "--detach").contains(option.name()) && kept.test(option))
-                .filter(option ->
-                        !option.name().equals("--scale") || services.stream().anyMatch(option::scales))
-                .flatMap(Option::words);
-        List<String> arguments = Stream.of(Stream.of("-d"), added.stream(), own, services.stream())
-                .flatMap(words -> words)
-                .toList();
-        return services.isEmpty() ? Optional.empty() : Optional.of(command.with("up", arguments));
+    private List<String> up(List<String> added, String service, Predicate<Option> kept) {
+        Stream<String> own = options.stream().filter(kept).flatMap(Option::words);
+        return command.with(
+                "up",
+                Stream.of(added.stream(), Stream.of("--no-deps"), own, Stream.of(service))
+                        .flatMap(words -> words)
+                        .toList());
     }
 }

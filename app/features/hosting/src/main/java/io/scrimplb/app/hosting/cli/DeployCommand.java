@@ -215,11 +215,9 @@ public final class DeployCommand {
             throw new CommandFailure(HostRelay.advice());
         }
         CommandRunner runner = CommandRunner.of(context);
-        DeployPlan plan = DeployPlan.of(
-                program,
-                survey(process, name).orElseThrow(() -> new CommandFailure(name + " has just been removed")),
-                choice,
-                runner);
+        ContainerSurvey survey =
+                survey(process, name).orElseThrow(() -> new CommandFailure(name + " has just been removed"));
+        DeployPlan plan = DeployPlan.of(program, survey, choice, runner);
         String cannot = "two containers of " + name + " cannot run side by side, because " + plan.obstacle();
         if (!plan.isSideBySide() && (body.has("canary") || choice == DeployPlan.Choice.SIDE_BY_SIDE)) {
             throw new CommandFailure(
@@ -228,7 +226,7 @@ public final class DeployCommand {
                                     + " has no labelled container; for a port, start the new version yourself, and use --to"
                             : cannot + ". Nothing was changed");
         }
-        if (!plan.obstacle().isEmpty()) {
+        if (!plan.obstacle().isEmpty() && choice != DeployPlan.Choice.IN_PLACE) {
             context.out()
                     .println(cannot + ". Restarting in place"
                             + (plan.action().isPresent()
@@ -237,20 +235,27 @@ public final class DeployCommand {
         }
         plan.action().ifPresent(action -> body.put("containers", KebabCase.of(action)));
         int code = deploy(process, name, body, runner, plan.commands());
-        if (code != ExitCode.OK || plan.afterwards().isEmpty()) {
+        if (code != ExitCode.OK) {
             return code;
         }
-        if (body.has("canary")) {
+        for (String service : plan.skipped()) {
             context.out()
-                    .println("the other services were not updated; after --promote, run: "
-                            + plan.afterwards().get().stream()
-                                    .map(QuotedText::forShell)
-                                    .collect(Collectors.joining(" ")));
-            return code;
+                    .println("the service " + service
+                            + " is another application, and was left as it is; to update it, repeat the command as scrimp deploy "
+                            + QuotedText.forShell(survey.neighbours().getOrDefault(service, service)));
         }
-        return DeploySession.announceAndStart(context, runner, plan.afterwards().get())
-                .join()
-                .code();
+        for (List<String> command : plan.afterwards()) {
+            if (body.has("canary")) {
+                context.out()
+                        .println("after --promote, run: "
+                                + command.stream().map(QuotedText::forShell).collect(Collectors.joining(" ")));
+            } else if (code == ExitCode.OK) {
+                code = DeploySession.announceAndStart(context, runner, command)
+                        .join()
+                        .code();
+            }
+        }
+        return code;
     }
 
     private static Optional<ContainerSurvey> survey(AdminClient process, String name) {
@@ -262,7 +267,8 @@ public final class DeployCommand {
     private static Optional<AdminClient> processFor(ContainerAction action, String name, LoadedConfig loaded) {
         return ProcessSearch.of(loaded).all().stream()
                 .filter(process -> survey(process, name)
-                        .filter(found -> found.canary() || (found.previous() && action == ContainerAction.ROLL_BACK))
+                        .filter(found ->
+                                found.canary() || (found.previous() > 0 && action == ContainerAction.ROLL_BACK))
                         .isPresent())
                 .findFirst();
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.scrimplb.app.hosting.containers.ContainerName;
+import io.scrimplb.app.hosting.containers.Obstacle;
 import io.scrimplb.app.hosting.deploy.ContainerAction;
 import io.scrimplb.app.hosting.deploy.ContainerSurvey;
 import io.scrimplb.app.platform.cli.CommandFailure;
@@ -12,20 +13,24 @@ import io.scrimplb.io.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * How the user's command is carried out.
  *
- * @param action empty for a restart in place, during which the command does all the work
+ * @param action empty if requests wait while the command runs as it was typed
  * @param commands the commands that create the new version, in order
- * @param afterwards updates the other services of a Compose project, once the deploy has succeeded
+ * @param afterwards the commands for the other services of a Compose project, once the deploy has succeeded
+ * @param skipped the services of the project that are other applications, and so need a deploy of their own
  * @param obstacle why old and new containers cannot run side by side; empty if they can, or if the user has chosen
  */
 record DeployPlan(
         Optional<ContainerAction> action,
         List<List<String>> commands,
-        Optional<List<String>> afterwards,
+        List<List<String>> afterwards,
+        List<String> skipped,
         String obstacle) {
     /** The user's choice between {@code --side-by-side} and {@code --in-place}. */
     enum Choice {
@@ -34,44 +39,50 @@ record DeployPlan(
         IN_PLACE
     }
 
+    private static final Pattern DETACH = Pattern.compile("-[a-zA-Z]*d[a-zA-Z]*|--detach(=true)?");
+
     static DeployPlan of(List<String> command, ContainerSurvey survey, Choice choice, CommandRunner runner) {
         if (!survey.restriction().isEmpty() || survey.names().isEmpty()) {
-            return inPlace(command, choice == Choice.IN_PLACE ? "" : survey.restriction());
+            return asTyped(command, survey.restriction());
         }
         EngineCommand engine = EngineCommand.parse(command).orElse(null);
         if (engine != null && !runner.runsAnyCommand()) {
-            return inPlace(command, "the container of Scrimp LB does not have the engine's own socket");
+            return asTyped(command, "the container of Scrimp LB does not have the engine's own socket");
         }
         if (engine != null && !engine.isCompose() && engine.verb().equals("run")) {
             return ofRun(engine, survey, choice);
-        }
-        if (choice == Choice.IN_PLACE) {
-            return inPlace(command, "");
         }
         if (engine != null && engine.isCompose() && engine.verb().equals("up") && new ComposeUp(engine).isUpdate()) {
             return ofCompose(new ComposeUp(engine), command, survey, choice, runner);
         }
         return choice == Choice.SIDE_BY_SIDE
-                ? new DeployPlan(Optional.of(ContainerAction.REPLACE), List.of(command), Optional.empty(), "")
-                : inPlace(
+                ? new DeployPlan(
+                        Optional.of(ContainerAction.REPLACE_STARTED), List.of(command), List.of(), List.of(), "")
+                : asTyped(
                         command,
                         "the command is neither 'docker compose up -d' nor 'docker run'; add --side-by-side if it starts a second container");
     }
 
-    private static DeployPlan inPlace(List<String> command, String obstacle) {
-        return new DeployPlan(Optional.empty(), List.of(command), Optional.empty(), obstacle);
+    private static DeployPlan asTyped(List<String> command, String obstacle) {
+        return new DeployPlan(Optional.empty(), List.of(command), List.of(), List.of(), obstacle);
     }
 
     private static DeployPlan ofRun(EngineCommand run, ContainerSurvey survey, Choice choice) {
-        if (run.arguments().stream().noneMatch(word -> word.matches("-[a-z]*d[a-z]*|--detach(=true)?"))) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "add -d to 'docker run', because the command must end once the container has started");
+        List<String> words = new ArrayList<>(run.arguments());
+        String detach = words.stream()
+                .filter(DETACH.asMatchPredicate())
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.USAGE, "add -d to 'docker run', because the container must run in the background"));
+        if (detach.equals("-d") || detach.startsWith("--")) {
+            words.remove(detach);
+        } else {
+            words.set(words.indexOf(detach), detach.replaceFirst("d", ""));
         }
         // Without this label, a container with another name would be another application.
         List<String> arguments = new ArrayList<>(List.of("--label", "scrimp.name=" + survey.nameLabel()));
         String previous = "";
-        for (String word : run.arguments()) {
+        for (String word : words) {
             String name = previous.equals("--name")
                     ? word
                     : word.startsWith("--name=") ? word.substring("--name=".length()) : "";
@@ -83,46 +94,91 @@ record DeployPlan(
                             : word);
             previous = word;
         }
-        String definition = String.join(" ", run.arguments());
-        // A new container never gets the unnamed volumes of an old one from 'docker run'.
-        String obstacle = choice == Choice.NONE
-                ? obstacle(survey, wanted -> !wanted.isEmpty() && definition.contains(wanted))
-                : "";
-        ContainerAction action = choice == Choice.IN_PLACE || !obstacle.isEmpty()
+        String obstacle = choice == Choice.NONE ? obstacle(survey, String.join(" ", words)) : "";
+        return new DeployPlan(
+                Optional.of(replacement(choice, obstacle)),
+                List.of(run.with("create", arguments)),
+                List.of(),
+                List.of(),
+                obstacle);
+    }
+
+    private static ContainerAction replacement(Choice choice, String obstacle) {
+        return choice == Choice.IN_PLACE || !obstacle.isEmpty()
                 ? ContainerAction.REPLACE_IN_PLACE
                 : ContainerAction.REPLACE;
-        return new DeployPlan(Optional.of(action), List.of(run.with("run", arguments)), Optional.empty(), obstacle);
     }
 
     private static DeployPlan ofCompose(
             ComposeUp up, List<String> command, ContainerSurvey survey, Choice choice, CommandRunner runner) {
-        if (survey.serving() == 0) {
-            return inPlace(command, "no container of the application is running");
-        }
         JsonNode project = describe(up, runner);
         String service = survey.service().replaceFirst(".*/", "");
-        if (project.isMissingNode()) {
-            return inPlace(command, "'compose config --format json' has failed");
-        }
-        if (!survey.service().equals(project.path("name").asText() + "/" + service) || !up.covers(project, service)) {
-            return inPlace(command, "the command does not update the Compose service of the application");
-        }
         JsonNode definition = project.path("services").path(service);
-        // Compose moves an unnamed volume to the next container only if it re-creates the container in place.
-        String obstacle = definition.has("container_name")
-                ? "the service has a fixed name; remove its container_name"
-                : obstacle(
-                        survey,
-                        wanted -> wanted.isEmpty()
-                                || (choice == Choice.NONE
-                                        && definition.toString().contains(wanted)));
-        if (!obstacle.isEmpty()) {
-            return inPlace(command, obstacle);
+        String obstacle = choice == Choice.NONE ? obstacle(survey, definition.toString()) : "";
+        ContainerAction action = replacement(choice, obstacle);
+        boolean starts = needsComposeToStart(project, definition);
+        Optional<String> refusal = whyComposeMustRecreate(up, project, service, survey);
+        if (refusal.isPresent() || (starts && action == ContainerAction.REPLACE_IN_PLACE)) {
+            return asTyped(command, refusal.orElse(obstacle));
         }
+
+        Set<String> needed = ComposeUp.withDependencies(project, service);
         List<List<String>> commands =
-                new ArrayList<>(up.before(project, service).stream().toList());
-        commands.add(up.beside(project, service, survey.serving()));
-        return new DeployPlan(Optional.of(ContainerAction.REPLACE), commands, up.after(project, service), "");
+                new ArrayList<>(up.build(project, service).stream().toList());
+        List<List<String>> afterwards = new ArrayList<>();
+        List<String> skipped = new ArrayList<>();
+        for (String other : up.services(project)) {
+            if (survey.neighbours().containsKey(other)) {
+                skipped.add(other);
+            } else if (!other.equals(service)) {
+                (needed.contains(other) ? commands : afterwards).add(up.update(project, other));
+            }
+        }
+        commands.add(up.add(project, service, survey.serving() + (starts ? 0 : survey.previous()), starts));
+        return new DeployPlan(
+                Optional.of(starts ? ContainerAction.REPLACE_STARTED : action),
+                commands,
+                afterwards,
+                skipped,
+                obstacle);
+    }
+
+    private static Optional<String> whyComposeMustRecreate(
+            ComposeUp up, JsonNode project, String service, ContainerSurvey survey) {
+        JsonNode definition = project.path("services").path(service);
+        if (project.isMissingNode()) {
+            return Optional.of("'compose config --format json' has failed");
+        }
+        if (!survey.service().equals(project.path("name").asText() + "/" + service)
+                || !up.services(project).contains(service)) {
+            return Optional.of("the command does not update the Compose service of the application");
+        }
+        if (survey.serving() == 0) {
+            return Optional.of("none is running");
+        }
+        if (definition.has("container_name")) {
+            return Optional.of("the service has a fixed name; remove its container_name");
+        }
+        if (definition.has("pre_start") || definition.has("pre_stop")) {
+            return Optional.of("Compose would skip the hook pre_start or pre_stop");
+        }
+        // Compose moves an unnamed volume to the next container only if it re-creates the container.
+        return survey.obstacles().stream()
+                .filter(obstacle -> obstacle.text().isEmpty())
+                .map(DeployPlan::sentence)
+                .findFirst();
+    }
+
+    /** Compose runs hooks, and copies secrets and configs that are not files, when it starts a container. */
+    private static boolean needsComposeToStart(JsonNode project, JsonNode definition) {
+        return definition.has("post_start")
+                || Stream.of("secrets", "configs")
+                        .anyMatch(kind -> definition
+                                .path(kind)
+                                .valueStream()
+                                .anyMatch(used -> !project.path(kind)
+                                        .path(used.path("source").asText())
+                                        .has("file")));
     }
 
     /** Returns a missing node if Compose cannot describe the project. The user's own command will then show why. */
@@ -135,15 +191,21 @@ record DeployPlan(
         }
     }
 
-    private static String obstacle(ContainerSurvey survey, Predicate<String> isWanted) {
+    /** @param definition the text that defines the new container */
+    private static String obstacle(ContainerSurvey survey, String definition) {
         return survey.obstacles().stream()
-                .filter(obstacle -> isWanted.test(obstacle.text()))
-                .map(obstacle -> "the container " + obstacle.reason())
+                .filter(obstacle -> obstacle.isWantedBy(definition))
+                .map(DeployPlan::sentence)
                 .findFirst()
                 .orElse("");
     }
 
+    private static String sentence(Obstacle obstacle) {
+        return "the container " + obstacle.reason();
+    }
+
     boolean isSideBySide() {
-        return action.equals(Optional.of(ContainerAction.REPLACE));
+        return action.filter(chosen -> chosen != ContainerAction.REPLACE_IN_PLACE)
+                .isPresent();
     }
 }

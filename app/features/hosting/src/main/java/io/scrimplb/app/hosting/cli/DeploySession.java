@@ -46,7 +46,7 @@ final class DeploySession {
     private final AdminClient process;
     private final String renewal;
     private final long startNanos = System.nanoTime();
-    private DeployStatus status;
+    private volatile DeployStatus status;
     private int shownLines;
     private String shownDetail = "";
     private volatile boolean ended;
@@ -168,6 +168,10 @@ final class DeploySession {
      */
     private void abort() {
         if (!ended) {
+            if (is(DeployStatus.State.READY)) {
+                // The command could otherwise start a container after the deploy has stopped keeping it from visitors.
+                ProcessHandle.current().descendants().forEach(ProcessHandle::destroy);
+            }
             try {
                 process.send("POST", renewal + "aborted", "", ABORT_TIMEOUT);
                 context.err()

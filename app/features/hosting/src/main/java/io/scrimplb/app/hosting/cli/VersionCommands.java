@@ -88,8 +88,8 @@ final class VersionCommands {
                 return heldBack.get(0);
             }
             throw new CommandFailure("only one version of " + name
-                    + " is running; start another one and run 'scrimp deploy " + QuotedText.forShell(name)
-                    + " --to PORT'. For a container, deploy the other image with '-- COMMAND'");
+                    + " is running, and no earlier container is kept. Deploy the version that you want: for a container with 'scrimp deploy "
+                    + QuotedText.forShell(name) + " -- COMMAND', or else with '--to PORT'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);

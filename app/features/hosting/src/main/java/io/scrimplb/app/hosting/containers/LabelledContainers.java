@@ -6,6 +6,7 @@ import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +52,14 @@ public final class LabelledContainers {
 
     public static boolean isOfCompose(Container container) {
         return container.labels().containsKey(ContainerLabels.COMPOSE + "service");
+    }
+
+    /** Returns whether Compose sees no difference between two containers, and so might keep either. */
+    public static boolean areTwins(Container first, Container second) {
+        String hash = ContainerLabels.COMPOSE + "config-hash";
+        return isOfCompose(first)
+                && first.image().equals(second.image())
+                && Objects.equals(first.labels().get(hash), second.labels().get(hash));
     }
 
     /** Returns "project/service" for a container of Compose. */
@@ -105,6 +114,15 @@ public final class LabelledContainers {
                 // Podman 4 cannot change the policy. A previous container that runs again gets no requests.
                 .exceptionally(unsupported -> null)
                 .thenCompose(done -> stop(container));
+    }
+
+    /** Stops the previous containers that {@code docker compose restart} or {@code start} has started with the current ones. */
+    public CompletableFuture<?> stopRevived() {
+        return CompletableFuture.allOf(defining().stream()
+                .filter(container -> isOfCompose(container) && container.state().runs())
+                .filter(container -> ContainerName.of(container).role() == ContainerName.Role.PREVIOUS)
+                .map(this::stop)
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     public CompletableFuture<?> rename(Container container, String name) {

@@ -20,6 +20,13 @@ public record Obstacle(String text, String reason) {
 
     private static final Pattern UNNAMED_VOLUME = Pattern.compile("[0-9a-f]{64}");
 
+    /** Returns whether the command line or Compose service that defines a second container asks for the same thing. */
+    public boolean isWantedBy(String definition) {
+        boolean isVolume = text.isEmpty() || text.startsWith("/");
+        boolean borrowsVolumes = definition.contains("volumes-from") || definition.contains("volumes_from");
+        return (isVolume && borrowsVolumes) || (!text.isEmpty() && definition.contains(text));
+    }
+
     /** Finds the obstacles in the response of {@code /containers/ID/json}. */
     static List<Obstacle> in(JsonNode container) {
         List<Obstacle> found = new ArrayList<>();

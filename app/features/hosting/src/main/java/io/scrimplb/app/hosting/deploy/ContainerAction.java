@@ -2,10 +2,12 @@ package io.scrimplb.app.hosting.deploy;
 
 /** What a deploy does to the containers of an application. */
 public enum ContainerAction {
-    /** The caller's command starts new containers beside the old ones. */
+    /** The caller's command creates new containers, and the deploy starts them beside the old ones. */
     REPLACE,
-    /** Like {@link #REPLACE}, but requests wait, and the old containers are stopped before the command runs. */
+    /** Like {@link #REPLACE}, but requests wait while the old containers stop and the new ones start. */
     REPLACE_IN_PLACE,
+    /** Like {@link #REPLACE}, but the command starts the containers too. Compose would also start a previous one. */
+    REPLACE_STARTED,
     /** Gives the canary another share of the clients. */
     RESIZE_CANARY,
     PROMOTE,
@@ -13,6 +15,6 @@ public enum ContainerAction {
     ROLL_BACK;
 
     boolean needsCommand() {
-        return this == REPLACE || this == REPLACE_IN_PLACE;
+        return this == REPLACE || this == REPLACE_IN_PLACE || this == REPLACE_STARTED;
     }
 }

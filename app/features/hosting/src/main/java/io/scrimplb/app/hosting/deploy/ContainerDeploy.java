@@ -58,9 +58,6 @@ final class ContainerDeploy implements Deploy {
     /** Whether an interruption or an error still leads back to the old containers. */
     private boolean mayUndo = true;
 
-    /** The result of the caller's command, once it has ended. */
-    private Optional<Boolean> commandSucceeded = Optional.empty();
-
     ContainerDeploy(
             ApplicationHost host,
             Sleepers sleepers,
@@ -154,8 +151,7 @@ final class ContainerDeploy implements Deploy {
     @Override
     public void commandEnded(boolean succeeded, long nowNanos) {
         if (progress.status().state() == State.READY) {
-            commandSucceeded = Optional.of(succeeded);
-            awaitCommand(nowNanos);
+            after(swap.lookForNew(), now -> adoptNew(succeeded, now), nowNanos);
         }
     }
 
@@ -212,73 +208,70 @@ final class ContainerDeploy implements Deploy {
                 || sleepers.failure(name).isPresent()
                 || progress.hasTaken(request.timeout(), nowNanos)) {
             isAwake = true;
-            CompletableFuture<Boolean> pause = swap.clearLeftovers().thenCompose(cleared -> swap.needsPause());
-            after(pause, now -> begin(pause.join(), now), nowNanos);
+            after(swap.clearLeftovers(), action.needsCommand() ? this::requestCommand : this::makeRoom, nowNanos);
         } else {
             sleepers.wake(name, nowNanos);
             progress.setWaitingFor("it is waking up");
         }
     }
 
-    private void begin(boolean pauses, long nowNanos) {
-        if (pauses) {
-            hold = Optional.of(new RequestHold(host, progress, affected.keySet(), request.drainTimeout()));
+    /** The old containers still serve, so the command may take any time, for example to build an image. */
+    private void requestCommand(long nowNanos) {
+        progress.beginStep(State.READY, nowNanos);
+        step = now -> {
+            if (progress.isAbandoned(now)) {
+                commandEnded(false, now);
+            }
+        };
+    }
+
+    private void adoptNew(boolean commandSucceeded, long nowNanos) throws DeployRefused {
+        swap.adoptNew();
+        checkNotAbandoned(nowNanos);
+        if (!commandSucceeded) {
+            throw DeployRefused.because("the command has failed");
         }
-        enter(pauses ? this::stopLeaving : this::bringUp, nowNanos);
+        swap.checkLabels();
+        after(swap.markUntested(), this::makeRoom, nowNanos);
+    }
+
+    private void makeRoom(long nowNanos) {
+        CompletableFuture<Boolean> pause = swap.needsPause();
+        after(
+                pause,
+                now -> {
+                    if (pause.join()) {
+                        hold = Optional.of(new RequestHold(host, progress, affected.keySet(), request.drainTimeout()));
+                    }
+                    enter(hold.isPresent() ? this::stopLeaving : this::startIncoming, now);
+                },
+                nowNanos);
     }
 
     private void stopLeaving(long nowNanos) throws DeployRefused {
         checkNotAbandoned(nowNanos);
         if (hold.orElseThrow().isDrained(nowNanos)) {
             hasStoppedLeaving = true;
-            after(swap.stopLeaving(), this::bringUp, nowNanos);
+            after(swap.stopLeaving(), this::startIncoming, nowNanos);
         }
     }
 
-    private void bringUp(long nowNanos) {
-        if (action.needsCommand()) {
-            step = this::awaitCommand;
-            progress.beginStep(State.READY, nowNanos);
-        } else {
-            after(swap.bringUp(), this::beginChecks, nowNanos);
-        }
-    }
-
-    /** Unless requests wait, the command may take any time, for example to build an image. */
-    private void awaitCommand(long nowNanos) {
-        boolean late = hold.isPresent() && progress.hasTaken(request.timeout(), nowNanos);
-        if (commandSucceeded.isPresent() || late || progress.isAbandoned(nowNanos)) {
-            after(swap.bringUp(), this::beginChecks, nowNanos);
-        }
-    }
-
-    private void beginChecks(long nowNanos) throws DeployRefused {
-        swap.findIncoming();
-        checkNotAbandoned(nowNanos);
-        if (action.needsCommand() && !commandSucceeded.orElse(false)) {
-            throw DeployRefused.because(
-                    commandSucceeded.isPresent()
-                            ? "the command has failed"
-                            : "the command took more than " + request.timeout().toSeconds()
-                                    + " s; pull the image before the deploy, or raise --timeout");
-        }
-        checkRunning();
-        progress.logStep("waiting until " + ContainerSwap.namesOf(swap.incoming()) + " is healthy");
-        enter(this::check, nowNanos);
-    }
-
-    private void checkRunning() throws DeployRefused {
-        Optional<String> fault = swap.fault();
-        if (fault.isPresent()) {
-            throw DeployRefused.because(fault.get());
-        }
+    private void startIncoming(long nowNanos) {
+        after(
+                swap.startIncoming(),
+                now -> {
+                    swap.noteStart();
+                    progress.logStep("waiting until " + ContainerSwap.subject(swap.incoming()) + " healthy");
+                    enter(this::check, now);
+                },
+                nowNanos);
     }
 
     // ---- Testing them
 
     private void check(long nowNanos) throws DeployRefused {
         checkNotAbandoned(nowNanos);
-        checkRunning();
+        swap.checkRunning();
         List<Application> all = affected.keySet().stream()
                 .flatMap(application -> incoming(application).stream())
                 .toList();
@@ -291,13 +284,14 @@ final class ContainerDeploy implements Deploy {
                 checkAccepted(Objects.requireNonNull(affected.get(endpoint.name())), endpoint);
             }
             // The load balancers do not test the endpoints of an application whose requests they hold.
-            onTrial = hold.isEmpty();
-            enter(onTrial ? this::tryIncoming : this::admitIncoming, nowNanos);
+            Step next = hold.isEmpty() ? this::tryIncoming : this::admitIncoming;
+            boolean isNew = action.needsCommand() && request.canary().isEmpty();
+            after(isNew ? swap.markTested() : CompletableFuture.completedFuture(null), next, nowNanos);
             return;
         }
         String reason = unready.orElseGet(health::reason);
         if (progress.hasTaken(request.timeout(), nowNanos)) {
-            throw DeployRefused.because(ContainerSwap.namesOf(swap.incoming()) + " is not healthy after "
+            throw DeployRefused.because(ContainerSwap.subject(swap.incoming()) + " not healthy after "
                     + request.timeout().toSeconds() + " s (" + reason + ")");
         }
         progress.setWaitingFor(reason);
@@ -331,7 +325,8 @@ final class ContainerDeploy implements Deploy {
 
     private void tryIncoming(long nowNanos) throws DeployRefused {
         checkNotAbandoned(nowNanos);
-        checkRunning();
+        swap.checkRunning();
+        onTrial = true;
         for (Application old : affected.values()) {
             List<Application> tested = Stream.concat(standby(old).stream(), gate.among(incoming(old.name())).stream())
                     .toList();
@@ -361,7 +356,7 @@ final class ContainerDeploy implements Deploy {
     }
 
     private void confirm(long nowNanos) throws DeployRefused {
-        checkRunning();
+        swap.checkRunning();
         Optional<Handover> behind = handovers.stream()
                 .filter(handover -> !handover.hasSwitched(nowNanos))
                 .findFirst();
@@ -376,7 +371,7 @@ final class ContainerDeploy implements Deploy {
     }
 
     private void drain(long nowNanos) throws DeployRefused {
-        checkRunning();
+        swap.checkRunning();
         if (handovers.stream().allMatch(handover -> handover.isDrained(request, nowNanos))) {
             handovers.forEach(handover -> handover.reportDrain(request, "which its stop will close"));
             mayUndo = false;
@@ -402,7 +397,7 @@ final class ContainerDeploy implements Deploy {
                     name + " is served by " + incoming + " now"
                             + (swap.kept().isEmpty()
                                     ? ""
-                                    : "; " + ContainerSwap.namesOf(swap.kept()) + " is stopped, and kept for " + command
+                                    : "; " + ContainerSwap.subject(swap.kept()) + " stopped, and kept for " + command
                                             + " --rollback"));
         }
     }

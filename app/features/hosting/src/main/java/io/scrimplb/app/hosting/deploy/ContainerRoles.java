@@ -39,6 +39,12 @@ final class ContainerRoles {
         return !canaries(endpoints).isEmpty() && !current(endpoints).isEmpty();
     }
 
+    /** Returns whether a container that was set aside runs beside one that serves. */
+    static boolean hasRevived(List<Application> endpoints) {
+        return endpoints.get(0).isContainer()
+                && ContainerName.preferred(endpoints, Application::endpointName).size() < endpoints.size();
+    }
+
     static String currentVersion(List<Application> endpoints) {
         return Release.of(current(endpoints)).version();
     }

@@ -3,8 +3,11 @@ package io.scrimplb.app.hosting.deploy;
 import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.containers.Obstacle;
 import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.model.application.Application;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
  * @param serving the number of containers that a deploy would replace
  * @param names the names of the application's containers
  * @param restriction why the containers can only be restarted in place, whatever the command; empty if they can be replaced
+ * @param previous the number of containers that are kept for a rollback
+ * @param neighbours the other applications of the Compose project, by the name of their service
  */
 public record ContainerSurvey(
         String nameLabel,
@@ -24,7 +29,8 @@ public record ContainerSurvey(
         List<Obstacle> obstacles,
         String restriction,
         boolean canary,
-        boolean previous) {
+        int previous,
+        Map<String, String> neighbours) {
 
     static CompletableFuture<ContainerSurvey> of(ApplicationHost host, String application) {
         LabelledContainers engine = host.labelled(application).orElse(null);
@@ -39,7 +45,8 @@ public record ContainerSurvey(
                     List.of(),
                     named ? application + " follows the fixed name of its container, and not its labels" : "",
                     false,
-                    false));
+                    0,
+                    Map.of()));
         }
         Container model = now.model();
         CompletableFuture<Boolean> mayChange =
@@ -58,7 +65,25 @@ public record ContainerSurvey(
                                         ? dependency.orElse("")
                                         : "the engine's socket does not let Scrimp LB stop containers",
                                 !now.canaries().isEmpty(),
-                                !now.previous().isEmpty()));
+                                now.previous().size(),
+                                neighbours(host, model)));
+    }
+
+    private static Map<String, String> neighbours(ApplicationHost host, Container model) {
+        String own = LabelledContainers.serviceOf(model);
+        String project = own.substring(0, own.indexOf('/') + 1);
+        List<Application> definitions = host.defined().values().stream()
+                .flatMap(List::stream)
+                .filter(Application::isContainer)
+                .toList();
+        Map<String, String> found = new TreeMap<>();
+        for (Application definition : definitions) {
+            String service = definition.origin().id();
+            if (!project.isEmpty() && service.startsWith(project) && !service.equals(own)) {
+                found.putIfAbsent(service.substring(project.length()), definition.name());
+            }
+        }
+        return found;
     }
 
     /** Says what would lose a container that is replaced by one with another name and network. */

@@ -4,6 +4,7 @@ import io.scrimplb.app.hosting.containers.ContainerName;
 import io.scrimplb.app.hosting.containers.LabelledContainers;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.problem.QuotedText;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +38,7 @@ final class ContainerSwap {
         boolean hasCanary = !before.canaries().isEmpty();
         this.returnsToPrevious = action == ContainerAction.ROLL_BACK && !hasCanary;
         this.incoming = switch (action) {
-            case REPLACE, REPLACE_IN_PLACE -> List.of();
+            case REPLACE, REPLACE_IN_PLACE, REPLACE_STARTED -> List.of();
             case RESIZE_CANARY, PROMOTE -> before.canaries();
             case ROLL_BACK ->
                 hasCanary ? (before.current().isEmpty() ? before.stopped() : before.current()) : before.previous();
@@ -61,6 +62,11 @@ final class ContainerSwap {
             throw DeployRefused.because(
                     application + " has no running container beside which a canary could serve; leave out --canary");
         }
+    }
+
+    /** Returns the names with a form of "to be", such as "a, b are". */
+    static String subject(List<Container> containers) {
+        return namesOf(containers) + (containers.size() == 1 ? " is" : " are");
     }
 
     static String namesOf(List<Container> containers) {
@@ -95,49 +101,79 @@ final class ContainerSwap {
     }
 
     CompletableFuture<?> clearLeftovers() {
-        return each(action.needsCommand() ? before.leftovers() : List.of(), engine::remove);
+        return each(
+                action.needsCommand() ? before.leftovers(action == ContainerAction.REPLACE_STARTED) : List.of(),
+                engine::remove);
     }
 
     CompletableFuture<?> stopLeaving() {
         return each(leaving, engine::stop);
     }
 
-    /** Starts the containers to which a rollback returns, or learns of those that the command has created. */
-    CompletableFuture<?> bringUp() {
-        return action == ContainerAction.ROLL_BACK ? each(incoming, engine::start) : engine.refreshNew(known);
+    /** Learns of the containers that the command has created. */
+    CompletableFuture<?> lookForNew() {
+        return engine.refreshNew(known);
     }
 
-    /** Takes note of the incoming containers. Call this after {@link #bringUp}. */
-    void findIncoming() {
+    /** Takes the new containers as the incoming ones. Call this after {@link #lookForNew}. */
+    void adoptNew() {
         List<Container> defining = engine.defining();
-        incoming = action.needsCommand()
-                ? engine.all().stream()
-                        .filter(container -> !known.contains(container.id()))
-                        .filter(container ->
-                                defining.contains(container) || LabelledContainers.succeeds(container, before.model()))
-                        .toList()
-                : incoming.stream().map(this::present).toList();
+        incoming = engine.all().stream()
+                .filter(container -> !known.contains(container.id()))
+                .filter(container ->
+                        defining.contains(container) || LabelledContainers.succeeds(container, before.model()))
+                .toList();
     }
 
-    /** Returns why the incoming containers will never become healthy, if that is known. */
-    Optional<String> fault() {
+    /** Gives the new containers a name with which they get no requests even if this process restarts. */
+    CompletableFuture<?> markUntested() {
+        return each(
+                incoming,
+                container ->
+                        engine.rename(container, ContainerName.of(container).next()));
+    }
+
+    /** Gives the incoming containers their final names, unless a leaving container has that name. */
+    CompletableFuture<?> markTested() {
+        Set<String> taken = engine.all().stream().map(Container::name).collect(Collectors.toSet());
+        return name(incoming.stream()
+                .filter(container -> !taken.contains(ContainerName.of(container).base()))
+                .toList());
+    }
+
+    CompletableFuture<?> startIncoming() {
+        return each(action == ContainerAction.REPLACE_STARTED ? List.of() : incoming, engine::start);
+    }
+
+    /** Notes when the incoming containers have started, so that a restart after a crash is noticed. */
+    void noteStart() {
+        incoming = incoming.stream().map(this::present).toList();
+    }
+
+    /** @throws DeployRefused if the incoming containers do not define the application */
+    void checkLabels() throws DeployRefused {
         if (incoming.isEmpty()) {
-            return Optional.of(
-                    "the command has left no new container of this application; if it used --rm, the container may have exited");
+            throw DeployRefused.because("the command has left no new container of this application");
         }
+        List<String> defining = engine.defining().stream().map(Container::id).toList();
+        for (Container container : incoming) {
+            if (!defining.contains(container.id())) {
+                throw DeployRefused.because(engine.refusalOf(container)
+                        .orElse(container.name()
+                                + " lacks the labels of this application, or has another scrimp.name"));
+            }
+        }
+    }
+
+    /** @throws DeployRefused if an incoming container has exited since {@link #noteStart} */
+    void checkRunning() throws DeployRefused {
         for (Container started : incoming) {
-            Optional<Container> now = find(started);
-            if (now.filter(container ->
-                            container.state().runs() && container.started().equals(started.started()))
+            if (find(started)
+                    .filter(now -> now.state().runs() && now.started().equals(started.started()))
                     .isEmpty()) {
-                return Optional.of(started.name() + " has exited");
-            }
-            if (engine.defining().stream().noneMatch(container -> container.id().equals(started.id()))) {
-                return Optional.of(
-                        engine.refusalOf(started).orElse(started.name() + " lacks the labels of this application"));
+                throw DeployRefused.because(started.name() + " has exited");
             }
         }
-        return Optional.empty();
     }
 
     CompletableFuture<?> markCanaries(int percent) {
@@ -159,8 +195,16 @@ final class ContainerSwap {
                                         && incoming.stream()
                                                 .noneMatch(other -> other.id().equals(container.id()))))
                 .toList();
-        if (action == ContainerAction.ROLL_BACK) {
-            return each(outgoing, engine::remove).thenCompose(done -> nameIncoming());
+        if (action == ContainerAction.ROLL_BACK || outgoing.stream().anyMatch(this::areTwins)) {
+            return each(outgoing, engine::remove).thenCompose(done -> name(incoming));
+        }
+        if (action == ContainerAction.REPLACE_IN_PLACE && outgoing.stream().anyMatch(LabelledContainers::isOfCompose)) {
+            // 'docker compose restart' would start it again, with the port or the volume of its successor.
+            return each(
+                            Stream.concat(outgoing.stream(), before.previous().stream())
+                                    .toList(),
+                            engine::remove)
+                    .thenCompose(done -> name(incoming));
         }
         // The new name comes before the stop, so that a container that fails to stop gets no requests again.
         return each(before.previous(), engine::remove)
@@ -168,13 +212,17 @@ final class ContainerSwap {
                         outgoing,
                         container -> engine.rename(
                                 container, ContainerName.of(container).previous())))
-                .thenCompose(done -> nameIncoming())
+                .thenCompose(done -> name(incoming))
                 .thenCompose(done -> each(outgoing, engine::retire));
     }
 
-    private CompletableFuture<?> nameIncoming() {
+    private boolean areTwins(Container old) {
+        return LabelledContainers.areTwins(old, incoming.get(0));
+    }
+
+    private CompletableFuture<?> name(List<Container> containers) {
         return each(
-                incoming,
+                containers,
                 container -> engine.rename(
                         present(container), ContainerName.of(container).base()));
     }
@@ -187,8 +235,9 @@ final class ContainerSwap {
     /** Returns the last output of the incoming container that has failed. */
     CompletableFuture<List<String>> output() {
         return incoming.stream()
-                .min(Comparator.comparing(
-                        container -> present(container).state().runs()))
+                .map(this::present)
+                .filter(container -> container.started().isAfter(Instant.EPOCH))
+                .min(Comparator.comparing(container -> container.state().runs()))
                 .map(engine::outputOf)
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
     }

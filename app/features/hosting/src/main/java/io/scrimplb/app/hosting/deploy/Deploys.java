@@ -117,7 +117,8 @@ public final class Deploys implements Feature, MembershipEvents {
                 || host.defined().values().stream()
                         .flatMap(List::stream)
                         .anyMatch(endpoint -> endpoint.sleep().isPresent())
-                || host.defined().values().stream().anyMatch(ContainerRoles::hasCanary)) {
+                || host.defined().values().stream()
+                        .anyMatch(defined -> ContainerRoles.hasCanary(defined) || ContainerRoles.hasRevived(defined))) {
             stepSoon();
         }
     }
@@ -472,9 +473,27 @@ public final class Deploys implements Feature, MembershipEvents {
                     .toList();
             records.follow(definitions);
             sleepers.follow(definitions, records, now);
+            definitions.forEach(this::stopRevived);
             deploys.values()
                     .removeIf(deploy -> deploy.progress().result().isDone()
                             && !definitions.containsKey(deploy.progress().application()));
+        }
+    }
+
+    /** An earlier version gets no requests, but it would still do its background work. */
+    private void stopRevived(String name, List<Application> defined) {
+        if (ContainerRoles.hasRevived(defined)
+                && running().noneMatch(deploy -> deploy.applications().contains(name))) {
+            host.labelled(name).ifPresent(containers -> {
+                var unused = containers.stopRevived().whenComplete((stopped, failure) -> {
+                    if (failure != null) {
+                        log.warn(
+                                "the previous container of {} runs, and cannot be stopped: {}",
+                                name,
+                                failure.getMessage());
+                    }
+                });
+            });
         }
     }
 

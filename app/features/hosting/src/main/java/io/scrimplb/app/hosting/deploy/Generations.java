@@ -60,12 +60,14 @@ record Generations(List<Container> all, List<Container> current, List<Container>
     }
 
     /**
-     * Returns the containers that are in the way of new ones: those of an interrupted deploy, and all that Compose would
-     * start again, as it counts stopped containers too.
+     * Returns the containers that are in the way of new ones: those of an interrupted deploy, and those of Compose that
+     * have stopped, because it counts them.
+     *
+     * @param withPrevious whether that includes the ones that were kept for a rollback
      */
-    List<Container> leftovers() {
+    List<Container> leftovers(boolean withPrevious) {
         return all.stream()
-                .filter(container -> !current.contains(container))
+                .filter(container -> !current.contains(container) && (withPrevious || !previous.contains(container)))
                 .filter(container ->
                         LabelledContainers.isOfCompose(container) || has(container, ContainerName.Role.NEXT))
                 .toList();

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.hosting.containers.Obstacle;
+import io.scrimplb.app.hosting.deploy.ContainerAction;
 import io.scrimplb.app.hosting.deploy.ContainerSurvey;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -17,33 +19,63 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DeployPlanTest {
     private String project = """
             {"name": "site", "services": {
-              "shop": {"depends_on": {"migrate": {}}, "ports": [{"published": "8080"}], "volumes": [{"target": "/data"}]},
-              "migrate": {"depends_on": {"db": {}}}, "db": {}, "worker": {"depends_on": {"db": {}, "queue": {}}}, "queue": {}}}
+              "shop": {"depends_on": {"migrate": {"condition": "service_completed_successfully"}}, "build": {},
+                       "ports": [{"published": "8080"}], "volumes": [{"target": "/data"}]},
+              "migrate": {"depends_on": {"db": {"condition": "service_healthy"}}},
+              "db": {}, "worker": {"depends_on": {"db": {}, "queue": {}}}, "queue": {}, "api": {}}}
             """;
     private List<Obstacle> obstacles = List.of();
     private String restriction = "";
     private int serving = 1;
 
     @Test
-    void composeUpdatesTheDependenciesFirstAndTheOtherServicesLast() {
-        DeployPlan plan = plan("sudo TAG=2 docker compose -f up -p site up --wait --pull always --force-recreate");
+    void composeUpdatesTheDependenciesFirstTheOtherServicesLastAndNoOtherApplication() {
+        DeployPlan plan = plan("sudo TAG=2 docker compose -f up -p site up -d --build");
 
-        String compose = "sudo TAG=2 docker compose -f up -p site up -d ";
+        String compose = "sudo TAG=2 docker compose -f up -p site ";
         assertThat(lines(plan))
                 .containsExactly(
-                        compose + "--pull=always db migrate",
-                        compose + "--no-recreate --scale=shop=2 --pull=always shop",
-                        compose + "--no-deps --wait --pull=always --force-recreate queue worker");
+                        compose + "build shop",
+                        compose + "up -d --wait --no-deps --build db",
+                        compose + "up --exit-code-from migrate --no-deps --build migrate",
+                        compose + "up --no-start --no-recreate --scale=shop=3 --no-deps --build shop",
+                        compose + "up -d --no-deps --build queue",
+                        compose + "up -d --no-deps --build worker");
+        assertThat(plan.commands()).hasSize(4);
+        assertThat(plan.skipped()).containsExactly("api");
+    }
+
+    @Test
+    void onlyNamedServicesLoseTheirUnnamedVolumes() {
+        assertThat(lines(plan("docker compose up -d -V shop worker")))
+                .filteredOn(line -> line.contains("-V"))
+                .containsExactly("docker compose up -d --no-deps -V worker");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "docker compose up -d --no-deps shop, docker compose up -d --no-recreate --scale=shop=4 --no-deps shop",
-        "docker-compose up --no-deps -d -t 5 --scale shop=2 shop, docker-compose up -d --no-recreate --scale=shop=5 --no-deps -t 5 shop"
+        "docker compose up --wait --pull always --no-deps shop, docker compose up --no-start --no-recreate --scale=shop=5 --no-deps --pull=always shop",
+        "docker-compose up --no-deps -d -t 5 --scale shop=2 shop, docker-compose up --no-start --no-recreate --scale=shop=6 --no-deps -t 5 shop"
     })
-    void theNewReplicasAreAddedToTheRunningOnes(String typed, String run) {
+    void theNewReplicasAreAddedToTheRunningAndThePreviousOnes(String typed, String run) {
         serving = 3;
         assertThat(lines(plan(typed))).containsExactly(run);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'post_start': []", "'secrets': [{'source': 'key'}]"})
+    void composeItselfStartsAContainerWithAHookOrACopiedSecret(String key) {
+        project = ("{'name': 'site', 'secrets': {'key': {'environment': 'KEY'}}, 'services': {'shop': {" + key + "}}}")
+                .replace('\'', '"');
+        assertThat(lines(plan("docker compose up -d")))
+                .containsExactly("docker compose up -d --no-recreate --scale=shop=2 --no-deps shop");
+    }
+
+    @Test
+    void borrowedVolumesAreAnObstacle() {
+        obstacles = List.of(new Obstacle("/data", "writes"));
+        assertThat(plan("docker run -d --volumes-from store image").action())
+                .contains(ContainerAction.REPLACE_IN_PLACE);
     }
 
     @ParameterizedTest
@@ -72,9 +104,10 @@ class DeployPlanTest {
             strings = {
                 "{\"name\": \"other\", \"services\": {\"shop\": {}}}",
                 "name: site",
+                "{\"name\": \"site\", \"services\": {\"shop\": {\"pre_start\": []}}}",
                 "{\"name\": \"site\", \"services\": {\"shop\": {\"container_name\": \"shop\"}}}"
             })
-    void anotherProjectAnUnreadableOneAndAFixedNameRestartInPlace(String description) {
+    void anotherProjectAnUnreadableOneAHookAndAFixedNameRestartInPlace(String description) {
         project = description;
         assertThat(plan("docker compose up -d").action()).isEmpty();
     }
@@ -97,7 +130,7 @@ class DeployPlanTest {
     })
     void runGetsTheApplicationsNameAndAFreeContainerName(String typed, String run) {
         assertThat(lines(plan("podman run -dit " + typed + " image shop")))
-                .containsExactly("podman run --label scrimp.name=web -dit " + run + " image shop");
+                .containsExactly("podman create --label scrimp.name=web -it " + run + " image shop");
     }
 
     @Test
@@ -117,8 +150,16 @@ class DeployPlanTest {
     }
 
     private DeployPlan plan(String typed, DeployPlan.Choice choice) {
-        var survey =
-                new ContainerSurvey("web", "site/shop", serving, List.of("shop"), obstacles, restriction, false, false);
+        var survey = new ContainerSurvey(
+                "web",
+                "site/shop",
+                serving,
+                List.of("shop"),
+                obstacles,
+                restriction,
+                false,
+                1,
+                Map.of("api", "site-api"));
         return DeployPlan.of(
                 List.of(typed.split(" ")),
                 survey,

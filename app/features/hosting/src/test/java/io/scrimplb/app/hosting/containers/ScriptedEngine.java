@@ -362,7 +362,7 @@ public final class ScriptedEngine implements AutoCloseable {
                 .equals("running");
     }
 
-    /** The made-up field {@code Output} has up to 127 characters that a container has written to its standard error. */
+    /** A container with the made-up field {@code Crashes} exits at once. {@code Output} has up to 127 characters that a container has written to its standard error. */
     private String framedOutput(String id) {
         String text = containers
                 .getOrDefault(id, JSON.createObjectNode())
@@ -406,6 +406,9 @@ public final class ScriptedEngine implements AutoCloseable {
             event(id, "rename");
         } else if (request.endsWith("/start") && !isRunning(id)) {
             start(id);
+            if (containers.getOrDefault(id, JSON.createObjectNode()).has("Crashes")) {
+                state(id, "exited", "die");
+            }
         } else if (request.endsWith("/restart")) {
             state(id, "exited", "die");
             start(id);

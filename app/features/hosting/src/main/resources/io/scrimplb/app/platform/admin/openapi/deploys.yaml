@@ -25,7 +25,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name-label, service, serving, names, obstacles, restriction, canary, previous]
+                required: [name-label, service, serving, names, obstacles, restriction, canary, previous, neighbours]
                 properties:
                   name-label: {type: string, description: The value of the label scrimp.name that a new container needs}
                   service: {type: string, description: "PROJECT/SERVICE, if Compose has created the containers"}
@@ -42,7 +42,8 @@ paths:
                         reason: {type: string}
                   restriction: {type: string, description: "Why the containers can only be restarted in place, or empty"}
                   canary: {type: boolean}
-                  previous: {type: boolean, description: Whether a container is kept for a rollback}
+                  previous: {type: integer, description: The number of containers that are kept for a rollback}
+                  neighbours: {type: object, additionalProperties: {type: string}, description: "The applications of the same Compose project, by service"}
         default: {$ref: "#/components/responses/Error"}
     post:
       summary: Start a deploy, as 'scrimp deploy' does. It is abandoned unless it is renewed every ten seconds. Returns 409 if another deploy is running
@@ -64,8 +65,8 @@ paths:
                 wait-for-streams: {type: boolean}
                 restart-containers: {type: boolean, description: Restarts the containers of the application while the requests are held}
                 containers:
-                  enum: [replace, replace-in-place, resize-canary, promote, roll-back]
-                  description: Moves the application to other containers. For a replacement, create them once the state is `ready`
+                  enum: [replace, replace-in-place, replace-started, resize-canary, promote, roll-back]
+                  description: Moves the application to other containers. For a replacement, create them once the state is `ready`; start them only for `replace-started`
       responses:
         "200": {$ref: "#/components/responses/Deploy"}
         default: {$ref: "#/components/responses/Error"}
