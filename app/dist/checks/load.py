@@ -25,6 +25,7 @@ tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 tls.check_hostname = False
 tls.verify_mode = ssl.CERT_NONE
 outcomes = []
+durations = []
 done = threading.Event()
 
 
@@ -46,7 +47,9 @@ def request():
 
 def client():
     while not done.wait(0.02):
+        start = time.monotonic()
         outcomes.append(request())
+        durations.append(time.monotonic() - start)
 
 
 def await_100_more():
@@ -68,5 +71,6 @@ for each in clients:
     each.join()
 
 failures = Counter(outcome for outcome in outcomes if outcome != "ok")
-Path(prefix + ".result").write_text(f"{len(outcomes)} requests, failed: {dict(failures) or 'none'}\n")
+result = f"{len(outcomes)} requests, the slowest in {max(durations):.1f} s, failed: {dict(failures) or 'none'}"
+Path(prefix + ".result").write_text(result + "\n")
 sys.exit(1 if failures else 0)

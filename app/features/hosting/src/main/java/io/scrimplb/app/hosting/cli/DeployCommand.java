@@ -4,27 +4,21 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.hosting.api.DeployResources;
 import io.scrimplb.app.hosting.deploy.ContainerAction;
-import io.scrimplb.app.hosting.deploy.ContainerSurvey;
 import io.scrimplb.app.hosting.deploy.DeployRequest;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.platform.cli.AdminClient;
-import io.scrimplb.app.platform.cli.AdminClient.Reply;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
 import io.scrimplb.app.platform.cli.ConfigFlags;
-import io.scrimplb.app.platform.cli.ExitCode;
 import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.app.platform.config.application.ApplicationTarget;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.routing.rollout.RolloutAction;
-import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.UntrustedText;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,7 +27,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -141,12 +134,8 @@ public final class DeployCommand {
                         ? Optional.empty()
                         : processFor(wanted, name, loaded);
                 if (owner.isPresent()) {
-                    return deploy(
-                            owner.get(),
-                            name,
-                            fields(options).put("containers", KebabCase.of(wanted)),
-                            CommandRunner.of(context),
-                            List.of());
+                    return new DeployCall(context, owner.get(), name)
+                            .send(fields(options).put("containers", KebabCase.of(wanted)));
                 }
                 CommandSpecs.refuseTogether(spec, flag, "--timeout", "--drain-timeout", "--wait-for-streams");
                 RolloutAction action = promote.getAsBoolean() ? RolloutAction.PROMOTE : RolloutAction.ROLL_BACK;
@@ -164,10 +153,8 @@ public final class DeployCommand {
                 throw new ParameterException(spec.commandLine(), "use --side-by-side and --in-place with '-- COMMAND'");
             }
             ObjectNode body = request(spec, options, program);
-            AdminClient process = processOf(name, context.locate(flags));
-            return program.isEmpty()
-                    ? deploy(process, name, body, CommandRunner.of(context), List.of())
-                    : deploy(process, name, body, program, choice);
+            DeployCall call = new DeployCall(context, processOf(name, context.locate(flags)), name);
+            return program.isEmpty() ? call.send(body) : call.send(body, program, choice);
         });
     }
 
@@ -208,86 +195,15 @@ public final class DeployCommand {
         return body;
     }
 
-    private int deploy(
-            AdminClient process, String name, ObjectNode body, List<String> program, DeployPlan.Choice choice)
-            throws InterruptedException {
-        if (HostRelay.isMissing() && EngineCommand.parse(program).isPresent()) {
-            throw new CommandFailure(HostRelay.advice());
-        }
-        CommandRunner runner = CommandRunner.of(context);
-        ContainerSurvey survey =
-                survey(process, name).orElseThrow(() -> new CommandFailure(name + " has just been removed"));
-        DeployPlan plan = DeployPlan.of(program, survey, choice, runner);
-        String cannot = "two containers of " + name + " cannot run side by side, because " + plan.obstacle();
-        if (!plan.isSideBySide() && (body.has("canary") || choice == DeployPlan.Choice.SIDE_BY_SIDE)) {
-            throw new CommandFailure(
-                    plan.obstacle().isEmpty()
-                            ? name
-                                    + " has no labelled container; for a port, start the new version yourself, and use --to"
-                            : cannot + ". Nothing was changed");
-        }
-        if (!plan.obstacle().isEmpty() && choice != DeployPlan.Choice.IN_PLACE) {
-            context.out()
-                    .println(cannot + ". Restarting in place"
-                            + (plan.action().isPresent()
-                                    ? ": requests wait, and the old container returns if the new one fails"
-                                    : ": requests wait, and a new version that fails stays in place"));
-        }
-        plan.action().ifPresent(action -> body.put("containers", KebabCase.of(action)));
-        int code = deploy(process, name, body, runner, plan.commands());
-        if (code != ExitCode.OK) {
-            return code;
-        }
-        for (String service : plan.skipped()) {
-            context.out()
-                    .println("the service " + service
-                            + " is another application, and was left as it is; to update it, repeat the command as scrimp deploy "
-                            + QuotedText.forShell(survey.neighbours().getOrDefault(service, service)));
-        }
-        for (List<String> command : plan.afterwards()) {
-            if (body.has("canary")) {
-                context.out()
-                        .println("after --promote, run: "
-                                + command.stream().map(QuotedText::forShell).collect(Collectors.joining(" ")));
-            } else if (code == ExitCode.OK) {
-                code = DeploySession.announceAndStart(context, runner, command)
-                        .join()
-                        .code();
-            }
-        }
-        return code;
-    }
-
-    private static Optional<ContainerSurvey> survey(AdminClient process, String name) {
-        return new ProcessApi(process)
-                .find(DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name), ContainerSurvey.class);
-    }
-
     /** Returns the local process that has containers for a promotion or rollback, if there is one. */
-    private static Optional<AdminClient> processFor(ContainerAction action, String name, LoadedConfig loaded) {
+    private Optional<AdminClient> processFor(ContainerAction action, String name, LoadedConfig loaded) {
         return ProcessSearch.of(loaded).all().stream()
-                .filter(process -> survey(process, name)
+                .filter(process -> new DeployCall(context, process, name)
+                        .survey()
                         .filter(found ->
                                 found.canary() || (found.previous() > 0 && action == ContainerAction.ROLL_BACK))
                         .isPresent())
                 .findFirst();
-    }
-
-    private int deploy(
-            AdminClient process, String name, ObjectNode body, CommandRunner runner, List<List<String>> commands)
-            throws InterruptedException {
-        String resource = DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name);
-        try {
-            Reply reply = process.requireOk(process.send("POST", resource, body.toString()));
-            int code = new DeploySession(context, runner, process, resource, reply.json()).follow(commands);
-            if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
-                context.printHint("The application keeps the new target, even after a restart, whatever target its"
-                        + " definition names. Editing the definition ends this override.");
-            }
-            return code;
-        } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e) + ")");
-        }
     }
 
     /** Returns a client for the local load balancer or backend that hosts the application. */

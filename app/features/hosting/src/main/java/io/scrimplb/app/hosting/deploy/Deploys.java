@@ -8,9 +8,7 @@ import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.SavedState;
-import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage;
-import io.scrimplb.membership.ApplicationUsage.VersionState;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.membership.Member;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -44,18 +41,6 @@ public final class Deploys implements Feature, MembershipEvents {
 
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
-    /**
-     * A promotion or rollback runs as a deploy with these parameters. It only switches to a release that is already
-     * running, so short timeouts are enough.
-     */
-    private static final DeployRequest DECISION = new DeployRequest(
-            Optional.empty(),
-            Optional.empty(),
-            OptionalInt.empty(),
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(10),
-            false);
-
     private final ApplicationHost host;
     private final Worker worker;
     private final LongSupplier nanoTime;
@@ -74,6 +59,7 @@ public final class Deploys implements Feature, MembershipEvents {
     // Accessed only on the worker thread.
     private final DeployRecords records;
     private final Sleepers sleepers;
+    private final CanaryDecisions decisions;
 
     /** The latest deploy of each application. Finished deploys are kept so that the CLI can fetch the result. */
     private final Map<String, Deploy> deploys = new HashMap<>();
@@ -93,6 +79,7 @@ public final class Deploys implements Feature, MembershipEvents {
         this.nanoTime = nanoTime;
         this.records = new DeployRecords(file);
         this.sleepers = new Sleepers(host);
+        this.decisions = new CanaryDecisions(host, records, sleepers);
     }
 
     /** Loads the deploys of earlier runs. Must be called before the first announcement. */
@@ -383,7 +370,7 @@ public final class Deploys implements Feature, MembershipEvents {
                                     records,
                                     definitionForDeploy(application),
                                     winner,
-                                    DECISION,
+                                    CanaryDecisions.REQUEST,
                                     kind,
                                     nanoTime.getAsLong()))
                             .result();
@@ -497,63 +484,15 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
-    /**
-     * Checks whether a canary was promoted or rolled back on a load balancer. If so, stops announcing the release that
-     * is no longer needed: the old release after a promotion, or the canary after a rollback.
-     */
+    /** Ends a canary that was promoted or rolled back on a load balancer. */
     private void followDecision(String name, long now) {
         Deploy last = deploys.get(name);
-        if (running().anyMatch(deploy -> deploy.applications().contains(name))
-                || (last != null && !last.progress().hasTaken(IDLE_PAUSE, now))) {
-            return;
+        if (running().noneMatch(deploy -> deploy.applications().contains(name))
+                && (last == null || last.progress().hasTaken(IDLE_PAUSE, now))) {
+            decisions
+                    .deployFor(Objects.requireNonNull(followed.get(name)), now)
+                    .ifPresent(deploy -> deploys.put(name, deploy));
         }
-        List<Application> defined = Objects.requireNonNull(followed.get(name));
-        if (containerCanaries.contains(name)) {
-            decision(name, ContainerRoles.canaryVersion(defined), ContainerRoles.currentVersion(defined))
-                    .ifPresent(won -> {
-                        try {
-                            deploys.put(
-                                    name,
-                                    new ContainerDeploy(
-                                            host,
-                                            sleepers,
-                                            name,
-                                            won ? ContainerAction.PROMOTE : ContainerAction.ROLL_BACK,
-                                            DeployRequest.DEFAULT,
-                                            now));
-                        } catch (DeployRefused gone) {
-                            log.debug("the canary of {} has just ended: {}", name, gone.getMessage());
-                        }
-                    });
-            return;
-        }
-        DeployRecord record = records.of(defined);
-        record.canary()
-                .map(DeployRecord.Canary::release)
-                .ifPresent(canary -> decision(
-                                name, canary.version(), record.current().version())
-                        .ifPresent(won -> deploys.put(
-                                name,
-                                new SwitchDeploy(
-                                        host,
-                                        records,
-                                        defined,
-                                        won ? canary : record.current(),
-                                        DECISION,
-                                        Kind.DECIDED,
-                                        now))));
-    }
-
-    /** Returns whether the load balancers have promoted a canary, or empty if they have not decided. */
-    private Optional<Boolean> decision(String name, String canaryVersion, String currentVersion) {
-        FleetUsage usage = host.usage(name);
-        String version = VersionChoice.text(name, canaryVersion);
-        boolean lost =
-                usage.remembers(version, VersionState.ROLLED_BACK) || usage.remembers(version, VersionState.REPLACED);
-        String old = VersionChoice.text(name, currentVersion);
-        boolean won = usage.remembers(version, VersionState.CURRENT)
-                && (usage.remembers(old, VersionState.REPLACED) || usage.remembers(old, VersionState.ROLLED_BACK));
-        return lost == won ? Optional.empty() : Optional.of(won);
     }
 
     /**
