@@ -25,6 +25,7 @@ check_compose() {
   check_compose_ready_images
   check_compose_second_machine
   check_container_deploys
+  check_compose_wildcard_port
   check_compose_survival
   check_compose_upgrade
   check_console_tasks
@@ -377,6 +378,23 @@ check_compose_backup() {
   follow_compose Restore
   await "the certificate and the password from the backup" site_answers "$before" "${certificate[@]}"
   say "a backup restores a lost volume"
+}
+
+# answers_dns OPTION: whether the server is the name server of the wildcard's challenges.
+answers_dns() {
+  [[ -n $(in_network internet dig +short +tries=1 +time=1 "$1" "@$public" SOA _acme-challenge.example.org | grep -v '^;') ]]
+}
+
+check_compose_wildcard_port() {
+  ! answers_dns +notcp || fail "port 53 is published without a wildcard"
+  quietly type_on server "cp .env env.saved; cp compose.override.yaml override.saved
+    echo 'SCRIMP_ACME_DELEGATED_WILDCARDS=*.example.org' >>.env
+    echo '    ports: [\"$public:53:53\", \"$public:53:53/udp\"]' >>compose.override.yaml
+    docker compose up -d"
+  await "the name server over UDP" answers_dns +notcp
+  await "the name server over TCP" answers_dns +tcp
+  quietly type_on server 'mv env.saved .env; mv override.saved compose.override.yaml; docker compose up -d; scrimp status || true'
+  say "port 53 is published only for a wildcard, and then answers"
 }
 
 # measure_outage COMMAND...: the command replaces the container while a WebSocket is open.

@@ -7,7 +7,6 @@ services:
     command: lb --docker
     env_file: [{path: .env, required: false}]
     environment: ["SCRIMP_ADMIN_ADDRESS=scrimp-admin:9494"]
-    # For a wildcard through an NS record, add "ADDRESS:53:53" and "ADDRESS:53:53/udp" in compose.override.yaml.
     ports: ["80:80", "443:443", "443:443/udp", "9999:9999", "127.0.0.1:9494:9494"]
     networks: {default: {}, published: {aliases: [scrimp-admin]}}
     volumes: ["data:/data", "./config:/config:ro", "/var/run/docker.sock:/var/run/docker.sock"]
