@@ -84,7 +84,7 @@ public final class DeployCommand {
                 spec,
                 "--canary",
                 "PERCENT",
-                "Sends only this share of the clients to the new target or container",
+                "Gives the new version only this share of the clients",
                 ScalarTypes.PERCENT));
         options.add(option(
                 spec,
@@ -100,7 +100,7 @@ public final class DeployCommand {
                 "How long to wait for requests in flight. Default: " + DeployRequest.DRAIN_TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         OptionSpec streams = OptionSpec.builder("--wait-for-streams")
-                .description("Waits for the WebSockets of the old target or container too")
+                .description("Waits for the old version's WebSockets too")
                 .build();
         spec.addOption(streams);
         options.add(streams);
@@ -112,8 +112,8 @@ public final class DeployCommand {
                 CommandSpecs.flag(spec, "Stops the old container first, while requests wait", "--in-place");
         BooleanSupplier promote =
                 CommandSpecs.flag(spec, "Sends all requests to the canary or waiting version", "--promote");
-        BooleanSupplier rollback = CommandSpecs.flag(
-                spec, "Returns to the previous container, or to the previous target if it still runs", "--rollback");
+        BooleanSupplier rollback =
+                CommandSpecs.flag(spec, "Returns to the previous container or running target", "--rollback");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
         return CommandSpecs.setAction(spec, () -> {

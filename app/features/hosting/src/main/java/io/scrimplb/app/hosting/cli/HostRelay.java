@@ -3,6 +3,7 @@ package io.scrimplb.app.hosting.cli;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IoErrorText;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -38,9 +39,7 @@ final class HostRelay implements CommandRunner {
     static Optional<CommandRunner> find(CommandContext context) {
         return Optional.ofNullable(System.getenv(MARKER)).map(marker -> {
             HostRelay relay = new HostRelay(context, marker);
-            Thread reader = new Thread(relay::readReplies, "host-relay");
-            reader.setDaemon(true);
-            reader.start();
+            Worker.named("host-relay").execute(relay::readReplies);
             return relay;
         });
     }
