@@ -19,6 +19,7 @@ check_deploys() {
 check_container_deploys() {
   make_shop_images server
   make_shop_images home
+  check_new_dependency
   check_compose_deploys
   check_compose_canary
   check_compose_deploys_in_place
@@ -30,10 +31,11 @@ check_container_deploys() {
 # Each answer takes 0.1 s, and the program dies at a stop. So a container that is stopped too early loses requests.
 make_shop_images() {
   local version answer command
-  for version in 1 2 3 error crash; do
+  for version in 1 2 3 error crash linked; do
     answer="printf 'Content-Type: text/plain\r\n\r\nHello $version'"
     command='exec /busybox httpd -f -h /www'
     [[ $version != error ]] || answer="echo 'no such table' >&2; printf 'HTTP/1.0 500 Error\r\n\r\n'"
+    [[ $version != linked ]] || answer="/busybox wget -q -T 5 -O /dev/null http://db/ || exit; $answer"
     [[ $version != crash ]] || command='echo cannot open the database; exit 3'
     mkdir -p "$work/shop/www/cgi-bin"
     cp "$work/$1/root/bin/busybox" "$work/shop/"
@@ -67,6 +69,31 @@ serves_only() {
 # ci_step TAG: the step of the guide, without SSH.
 ci_step() {
   perl -0777 -ne 'print $1 if /^## Deploy from CI.*?ssh \S+ "(.*?)"/ms' "$docs/how-to/deploy.md" | sed "s/\$GITHUB_SHA/$1/; s/ --pull always//"
+}
+
+# The image 'linked' fails unless the service db answers.
+check_new_dependency() {
+  local deploy='scrimp deploy forum -- docker compose up -d'
+  install -D -m 644 /dev/stdin "$work/server/root/home/admin/forum/compose.yaml" <<'END'
+services:
+  forum:
+    image: example/shop:linked
+    networks: [default, web]
+    depends_on: [db]
+    labels: {scrimp.name: forum, scrimp.domains: forum.example.com}
+  db:
+    image: example/shop:${DB}
+networks:
+  web: {external: true}
+END
+  quietly type_on server 'cd ~/forum; DB=1 docker compose up -d'
+  start_posts forum.example.com
+  deploy_on server 0 'is served by' "cd ~/forum; DB=2 $deploy"
+  same "the image of the dependency" example/shop:2 "$(inspect_on_server forum-db-1 .Config.Image)"
+  deploy_on server 0 'is served by' "cd ~/forum; DB=2 $deploy"
+  ! grep holding "$work/server/output" || fail "requests have waited for a dependency that had not changed"
+  end_load "Compose: a dependency gets a new image"
+  quietly type_on server 'cd ~/forum; DB=2 docker compose down'
 }
 
 check_compose_deploys() {

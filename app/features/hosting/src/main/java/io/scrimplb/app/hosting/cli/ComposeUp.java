@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -119,15 +118,10 @@ final class ComposeUp {
 
     /** Returns the command that updates one service in place, and ends when the services that depend on it may start. */
     List<String> update(JsonNode project, String service) {
-        Set<String> conditions = project.path("services")
-                .valueStream()
-                .map(other ->
-                        other.path("depends_on").path(service).path("condition").asText())
-                .collect(Collectors.toSet());
-        boolean isJob = conditions.contains("service_completed_successfully");
+        boolean isJob = isJob(project, service);
         boolean isWanted = named.isEmpty() || named.contains(service);
         List<String> added = new ArrayList<>(isJob ? List.of("--exit-code-from", service) : List.of("-d"));
-        if (!isJob && conditions.contains("service_healthy") && !has(Set.of("--wait"))) {
+        if (!isJob && isAwaited(project, service, "service_healthy") && !has(Set.of("--wait"))) {
             added.add("--wait");
         }
         if (!isWanted && has(Set.of("--always-recreate-deps"))) {
@@ -140,6 +134,55 @@ final class ComposeUp {
                         || !(REWRITTEN.contains(option.name())
                                 || (isJob && WAITING.contains(option.name()))
                                 || (!isWanted && RECREATING.contains(option.name()))));
+    }
+
+    /** Returns whether a service runs to its end before others start, as a migration does. */
+    static boolean isJob(JsonNode project, String service) {
+        return isAwaited(project, service, "service_completed_successfully");
+    }
+
+    private static boolean isAwaited(JsonNode project, String service, String condition) {
+        return project.path("services")
+                .valueStream()
+                .anyMatch(other -> other.path("depends_on")
+                        .path(service)
+                        .path("condition")
+                        .asText()
+                        .equals(condition));
+    }
+
+    /** @param dependent the service that needs it, and whose image it may share */
+    ComposeDependency dependency(JsonNode project, String service, String dependent) {
+        List<List<String>> fetches = Stream.of(
+                        build(project, dependent), build(project, service), pull(project, service))
+                .flatMap(Optional::stream)
+                .toList();
+        boolean isForced =
+                named.isEmpty() || named.contains(service) ? has(RECREATING) : has(Set.of("--always-recreate-deps"));
+        List<String> added = new ArrayList<>(List.of("--dry-run", "-d", "--pull=never", "--no-build"));
+        if (isForced) {
+            added.add("--force-recreate");
+        }
+        return new ComposeDependency(
+                fetches, up(added, service, option -> option.scales(service)), update(project, service));
+    }
+
+    /** A pull that fails is left to the update, which knows whether the image is needed. */
+    private Optional<List<String>> pull(JsonNode project, String service) {
+        JsonNode definition = project.path("services").path(service);
+        String policy = options.stream()
+                .filter(option -> option.name().equals("--pull"))
+                .map(Option::value)
+                .reduce((first, last) -> last)
+                .orElse(definition.path("pull_policy").asText());
+        if (policy.equals("never") || (definition.has("build") && !policy.equals("always"))) {
+            return Optional.empty();
+        }
+        boolean onlyIfMissing =
+                Set.of("", "missing", "if_not_present", "policy").contains(policy);
+        return Optional.of(command.with(
+                "pull",
+                List.of("--ignore-pull-failures", "--policy=" + (onlyIfMissing ? "missing" : "always"), service)));
     }
 
     /**

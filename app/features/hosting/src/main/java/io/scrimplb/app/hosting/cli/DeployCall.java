@@ -13,6 +13,7 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.KebabCase;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -63,8 +64,24 @@ final class DeployCall {
                                     ? ": requests wait, and the old container returns if the new one fails"
                                     : ": requests wait, and a new version that fails stays in place"));
         }
+        List<List<String>> commands = new ArrayList<>(plan.commands());
+        // While there is a canary, the deploy is about to be refused, so nothing may change.
+        for (ComposeDependency dependency : survey.canary() ? List.<ComposeDependency>of() : plan.dependencies()) {
+            dependency
+                    .fetches()
+                    .forEach(fetch -> DeploySession.announceAndStart(context, runner, fetch)
+                            .join());
+            if (dependency.mayBeRecreated(runner)) {
+                int held = follow(
+                        body.deepCopy().retain("timeout", "drain-timeout"), runner, List.of(dependency.update()));
+                if (held != ExitCode.OK) {
+                    return held;
+                }
+                commands.remove(dependency.update());
+            }
+        }
         plan.action().ifPresent(action -> body.put("containers", KebabCase.of(action)));
-        int code = follow(body, runner, plan.commands());
+        int code = follow(body, runner, commands);
         if (code != ExitCode.OK) {
             return code;
         }

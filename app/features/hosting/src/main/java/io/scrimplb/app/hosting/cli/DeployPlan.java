@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  *
  * @param action empty if requests wait while the command runs as it was typed
  * @param commands the commands that create the new version, in order
+ * @param dependencies the running services among those that {@code commands} update first
  * @param afterwards the commands for the other services of a Compose project, once the deploy has succeeded
  * @param skipped the services of the project that are other applications, and so need a deploy of their own
  * @param obstacle why old and new containers cannot run side by side; empty if they can, or if the user has chosen
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
 record DeployPlan(
         Optional<ContainerAction> action,
         List<List<String>> commands,
+        List<ComposeDependency> dependencies,
         List<List<String>> afterwards,
         List<String> skipped,
         String obstacle) {
@@ -57,14 +59,19 @@ record DeployPlan(
         }
         return choice == Choice.SIDE_BY_SIDE
                 ? new DeployPlan(
-                        Optional.of(ContainerAction.REPLACE_STARTED), List.of(command), List.of(), List.of(), "")
+                        Optional.of(ContainerAction.REPLACE_STARTED),
+                        List.of(command),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        "")
                 : asTyped(
                         command,
                         "the command is neither 'docker compose up -d' nor 'docker run'; add --side-by-side if it starts a second container");
     }
 
     private static DeployPlan asTyped(List<String> command, String obstacle) {
-        return new DeployPlan(Optional.empty(), List.of(command), List.of(), List.of(), obstacle);
+        return new DeployPlan(Optional.empty(), List.of(command), List.of(), List.of(), List.of(), obstacle);
     }
 
     private static DeployPlan ofRun(EngineCommand run, ContainerSurvey survey, Choice choice) {
@@ -100,6 +107,7 @@ record DeployPlan(
                 List.of(run.with("create", arguments)),
                 List.of(),
                 List.of(),
+                List.of(),
                 obstacle);
     }
 
@@ -126,18 +134,23 @@ record DeployPlan(
         List<List<String>> commands =
                 new ArrayList<>(up.build(project, service).stream().toList());
         List<List<String>> afterwards = new ArrayList<>();
+        List<ComposeDependency> dependencies = new ArrayList<>();
         List<String> skipped = new ArrayList<>();
         for (String other : up.services(project)) {
             if (survey.neighbours().containsKey(other)) {
                 skipped.add(other);
             } else if (!other.equals(service)) {
                 (needed.contains(other) ? commands : afterwards).add(up.update(project, other));
+                if (needed.contains(other) && !ComposeUp.isJob(project, other)) {
+                    dependencies.add(up.dependency(project, other, service));
+                }
             }
         }
         commands.add(up.add(project, service, survey.serving() + (starts ? 0 : survey.previous()), starts));
         return new DeployPlan(
                 Optional.of(starts ? ContainerAction.REPLACE_STARTED : action),
                 commands,
+                dependencies,
                 afterwards,
                 skipped,
                 obstacle);

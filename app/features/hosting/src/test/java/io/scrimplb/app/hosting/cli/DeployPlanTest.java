@@ -46,6 +46,33 @@ class DeployPlanTest {
     }
 
     @Test
+    void aRunningDependencyIsFetchedBeforeComposeIsAskedWhetherItChanges() {
+        assertThat(plan("docker compose up -d --pull always --force-recreate").dependencies())
+                .singleElement()
+                .satisfies(db -> {
+                    assertThat(db.fetches())
+                            .map(words -> String.join(" ", words))
+                            .containsExactly("docker compose pull --ignore-pull-failures --policy=always db");
+                    assertThat(String.join(" ", db.dryRun()))
+                            .isEqualTo(
+                                    "docker compose up --dry-run -d --pull=never --no-build --force-recreate --no-deps db");
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, Container site-db-1 Running, false",
+        "0, Container site-db-1 Recreate, true",
+        "1, unknown flag, true"
+    })
+    void requestsWaitUnlessComposeSaysThatTheDependencyStays(int code, String output, boolean waits) {
+        ComposeDependency db = plan("docker compose up -d").dependencies().get(0);
+        assertThat(db.mayBeRecreated((command, captured) ->
+                        CompletableFuture.completedFuture(new CommandRunner.Result(code, output))))
+                .isEqualTo(waits);
+    }
+
+    @Test
     void onlyNamedServicesLoseTheirUnnamedVolumes() {
         assertThat(lines(plan("docker compose up -d -V shop worker")))
                 .filteredOn(line -> line.contains("-V"))
