@@ -4,7 +4,6 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PROMPTLY;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
@@ -225,8 +224,12 @@ class PassthroughTest {
 
     @Test
     void whatTheEndpointOrTheClientResetsIsResetForTheOther() throws Exception {
+        CountDownLatch relayed = new CountDownLatch(1);
         CountDownLatch gone = new CountDownLatch(1);
         AcceptingSocket waiting = proxy.with(AcceptingSocket.start("waiting", (socket, number) -> {
+            if (socket.getInputStream().read() >= 0) {
+                relayed.countDown();
+            }
             try {
                 socket.getInputStream().transferTo(java.io.OutputStream.nullOutputStream());
             } catch (IOException reset) {
@@ -235,7 +238,8 @@ class PassthroughTest {
         }));
         proxy.start(to(waiting));
         RawClient client = proxy.client().send(hello("a.test"));
-        await().until(() -> waiting.open() == 1);
+        // The endpoint may accept before the proxy has seen that. A session that ends so early has no relay to reset.
+        assertThat(relayed.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         client.reset();
 
         assertThat(gone.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
