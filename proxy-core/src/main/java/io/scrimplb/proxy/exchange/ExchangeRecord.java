@@ -238,18 +238,18 @@ public final class ExchangeRecord {
     }
 
     private void log(ClientStream stream, @Nullable ErrorCause cause, long total, int retries) {
+        RequestFacts about = facts;
+        InetAddress from = address;
+        if (about == null || from == null || about.isPathQuery) {
+            return;
+        }
         Upstream to = upstream;
         RequestCounters requests = counters;
         String application = to == null ? null : to.name();
         boolean slow = to != null && requests != null && requests.isSlow(firstByteNanos < 0 ? total : firstByteNanos);
         RequestSeverity severity = to == null
-                ? RequestSeverity.withoutApplication(status, cause)
+                ? RequestSeverity.withoutApplication(status, about.isUnrouted ? ErrorCause.UNKNOWN_HOST : cause)
                 : RequestSeverity.of(status, cause, slow);
-        RequestFacts about = facts;
-        InetAddress from = address;
-        if (about == null || from == null) {
-            return;
-        }
         AccessLog log =
                 resources.context().accessLog().receiver(application, severity, isChosen(about.logged, severity));
         if (log == null) {
@@ -277,7 +277,8 @@ public final class ExchangeRecord {
                 about.requestId(),
                 request.userAgent(),
                 request.referer(),
-                tlsVersion(stream)));
+                tlsVersion(stream),
+                about.user == null ? null : about.user.name()));
     }
 
     private static boolean isChosen(LogFilter by, RequestSeverity severity) {
@@ -345,7 +346,8 @@ public final class ExchangeRecord {
                 requestId,
                 null,
                 null,
-                tlsVersion(stream)));
+                tlsVersion(stream),
+                null));
     }
 
     private static @Nullable String tlsVersion(ClientStream stream) {

@@ -205,8 +205,22 @@ final class FilterRunner extends FilteredRequest {
             known.location.remember(head(), isHttps(), known.rewritten);
             passVisitorsOn();
             recordProtection(Objects.requireNonNull(route));
+        } else if (route == null) {
+            selectLogWithoutRouting();
         }
         return passed && reply == null;
+    }
+
+    /**
+     * A ban or a redirect to HTTPS answers a request before it is routed. Its route still decides whether it is logged.
+     */
+    @SuppressWarnings("ReferenceEquality")
+    private void selectLogWithoutRouting() {
+        Route found = router.find(head(), stream().listener(), snapshot());
+        facts().isUnrouted = found == null && router.reply() == LocalReply.UNKNOWN_HOST;
+        if (found != null && found.filters() != null) {
+            found.filters().selectLog(this);
+        }
     }
 
     /** Records what {@link ConnectionSharing} and the connection to the endpoint have to know about access filters. */

@@ -17,11 +17,8 @@ final class LoggedRequest {
     /** Initial buffer size, which is enough for most requests. */
     private static final int USUAL_BYTES = 512;
 
-    /**
-     * Maximum number of path bytes in an abbreviated record. Such records are used to sample requests even when the
-     * full access log is disabled.
-     */
-    private static final int MAX_PATH = 256;
+    /** Maximum length of the path and of each header in an abbreviated record. */
+    private static final int MAX_ABBREVIATED_BYTES = 256;
 
     /** The OAuth 2 and OpenID Connect query parameters whose values are masked. */
     private static final String TOKENS = "access_token|id_token|id_token_hint";
@@ -37,37 +34,34 @@ final class LoggedRequest {
     private int refererEnd;
     private String protocol = "";
 
-    /**
-     * @param all whether to record the full path, query, user agent and referrer. If false, the path is truncated and
-     *     the other three are omitted
-     */
+    /** @param all whether to record the query, and long texts in full */
     void take(RequestHead head, boolean all) {
+        int limit = all ? Integer.MAX_VALUE : MAX_ABBREVIATED_BYTES;
         protocol = head.protocol();
-        methodEnd = put(head, 0, head.methodEnd, 0);
-        int end = all ? head.targetEnd : Math.min(head.pathEnd, head.pathStart + MAX_PATH);
-        pathEnd = put(head, head.pathStart, end, methodEnd);
-        hostEnd = put(head, head.hostStart, head.hostEnd, pathEnd);
-        agentEnd = all ? putHeader(head, "user-agent", hostEnd) : hostEnd;
-        refererEnd = all ? putHeader(head, "referer", agentEnd) : agentEnd;
+        methodEnd = put(head, 0, head.methodEnd, limit, 0);
+        pathEnd = put(head, head.pathStart, all ? head.targetEnd : head.pathEnd, limit, methodEnd);
+        hostEnd = put(head, head.hostStart, head.hostEnd, limit, pathEnd);
+        agentEnd = putHeader(head, "user-agent", limit, hostEnd);
+        refererEnd = putHeader(head, "referer", limit, agentEnd);
     }
 
     /** Copies the last value of a header, if there is one. */
-    private int putHeader(RequestHead head, String name, int at) {
+    private int putHeader(RequestHead head, String name, int limit, int at) {
         HeaderLines lines = head.lines;
         for (int i = lines.count - 1; i >= 0; i--) {
             if (Ascii.equals(head.bytes, lines.nameStart[i], lines.nameEnd[i], name)) {
-                return put(head, lines.valueStart[i], lines.valueEnd[i], at);
+                return put(head, lines.valueStart[i], lines.valueEnd[i], limit, at);
             }
         }
         return at;
     }
 
-    private int put(RequestHead head, int from, int to, int at) {
-        int end = at + to - from;
+    private int put(RequestHead head, int from, int to, int limit, int at) {
+        int end = at + Math.min(limit, to - from);
         if (end > bytes.length) {
             bytes = Arrays.copyOf(bytes, Math.max(end, 2 * bytes.length));
         }
-        System.arraycopy(head.bytes, from, bytes, at, to - from);
+        System.arraycopy(head.bytes, from, bytes, at, end - at);
         return end;
     }
 

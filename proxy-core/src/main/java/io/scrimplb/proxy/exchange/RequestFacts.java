@@ -79,6 +79,9 @@ public final class RequestFacts {
      */
     boolean isPathQuery;
 
+    /** Whether the proxy has answered a request for which there is no route, even if only with a redirect to HTTPS. */
+    boolean isUnrouted;
+
     /** Whether the response is only for the clients that pass a filter. */
     boolean isProtected;
 
@@ -227,6 +230,7 @@ public final class RequestFacts {
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
         isPathQuery = false;
+        isUnrouted = false;
         isProtected = false;
         bodyMayBypassFilters = false;
         user = null;

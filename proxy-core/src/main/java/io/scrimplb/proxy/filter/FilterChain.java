@@ -619,6 +619,15 @@ public final class FilterChain {
         return filter instanceof ConditionalFilter conditional ? conditional.wrapped() : filter;
     }
 
+    /** Applies only the filters that decide whether a request is logged. */
+    public void selectLog(FilteredRequest request) {
+        for (RequestFilter filter : filters) {
+            if (unconditional(filter) instanceof LogFilter) {
+                filter.prepareResponse(request);
+            }
+        }
+    }
+
     public int size() {
         return filters.length;
     }

@@ -29,4 +29,9 @@ public record LogFilter(boolean failures, int percent) implements RequestFilter 
         request.log(this);
         return null;
     }
+
+    @Override
+    public void prepareResponse(FilteredRequest request) {
+        request.log(this);
+    }
 }

@@ -13,8 +13,11 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tcp.TcpSession;
+import io.scrimplb.proxy.telemetry.AccessLog;
+import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.tls.ClientHello;
 import io.scrimplb.proxy.tls.ClientHelloReader;
@@ -184,12 +187,15 @@ final class ClientHelloHandler extends SweepableHandler {
             refuse(ctx, HandshakeResult.NO_PROTOCOL, NO_APPLICATION_PROTOCOL);
             return;
         }
+        RouteTable routes = snapshot.routes(listener);
+        if (!challenge && routes != null) {
+            logIfUnrouted(ctx.channel(), hello.serverName(), certificate, routes);
+        }
         if (certificate == null) {
             bytes.release();
             refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
             return;
         }
-        RouteTable routes = snapshot.routes(listener);
         boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
         String host = Objects.requireNonNullElse(hello.serverName(), "");
         OnDemandCertificates onDemand = certificate.onDemand(host);
@@ -231,6 +237,24 @@ final class ClientHelloHandler extends SweepableHandler {
         ctx.fireChannelReadComplete();
         if (!ctx.isRemoved()) {
             pipeline.remove(this);
+        }
+    }
+
+    /**
+     * Logs a handshake for a name that has neither a certificate nor a route, such as a mistyped domain. The client will
+     * give up before it sends a request that could be logged.
+     */
+    private void logIfUnrouted(
+            Channel client, @Nullable String name, @Nullable ServerCertificate certificate, RouteTable routes) {
+        if (name == null
+                || (certificate != null && certificate.isFor(name))
+                || !routes.list(name).isEmpty()) {
+            return;
+        }
+        AccessLog receiver = resources.context().accessLog().receiver(null, RequestSeverity.UNROUTED, true);
+        InetSocketAddress from = ClientAddresses.of(client).client();
+        if (receiver != null && from != null) {
+            receiver.write(AccessRecord.ofUnknownServerName(listener.name(), listener.port(), name, from.getAddress()));
         }
     }
 

@@ -551,6 +551,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 }

@@ -17,8 +17,8 @@ public interface AccessLog {
     };
 
     /**
-     * Returns whether full records are needed. If not, records omit the query and the user agent. This is called for
-     * every request and must be fast.
+     * Returns whether full records are needed. If not, records omit the query, and long texts are cut off. This is
+     * called for every request and must be fast.
      */
     boolean enabled();
 

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param userAgent value of {@code User-Agent}; null if there was none
  * @param referer value of {@code Referer}; null if there was none
  * @param tls TLS version of the client's connection, such as {@code TLSv1.3}; null for clear text
+ * @param user name of the user whom a filter has authenticated, with one character per byte; null for none
  */
 public record AccessRecord(
         long startMillis,
@@ -53,4 +54,33 @@ public record AccessRecord(
         @Nullable String requestId,
         @Nullable String userAgent,
         @Nullable String referer,
-        @Nullable String tls) {}
+        @Nullable String tls,
+        @Nullable String user) {
+    /** Describes a TLS handshake that has just asked for a name which nothing serves. */
+    public static AccessRecord ofUnknownServerName(String listener, int port, String name, InetAddress client) {
+        return new AccessRecord(
+                System.currentTimeMillis(),
+                null,
+                listener,
+                port,
+                name,
+                null,
+                null,
+                "tls",
+                0,
+                0,
+                0,
+                client,
+                null,
+                -1,
+                -1,
+                0,
+                0,
+                ErrorCause.UNKNOWN_HOST,
+                null,
+                null,
+                null,
+                null,
+                null);
+    }
+}

@@ -200,6 +200,7 @@ final class Flow {
                     null,
                     null,
                     null,
+                    null,
                     null));
         }
     }

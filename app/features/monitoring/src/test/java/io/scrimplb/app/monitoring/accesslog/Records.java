@@ -53,7 +53,8 @@ final class Records {
                 "req-1",
                 userAgent,
                 "https://example.org/",
-                tls);
+                tls,
+                null);
     }
 
     static AccessRecord incomplete() {
@@ -76,6 +77,7 @@ final class Records {
                 50,
                 0,
                 ErrorCause.BAD_REQUEST,
+                null,
                 null,
                 null,
                 null,

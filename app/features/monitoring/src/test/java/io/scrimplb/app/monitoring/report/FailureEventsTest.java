@@ -79,6 +79,7 @@ final class FailureEventsTest {
                 "id",
                 null,
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);

@@ -279,6 +279,7 @@ final class FleetViewTest {
                 "id-1",
                 null,
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);
