@@ -6,6 +6,7 @@ import io.scrimplb.proxy.explain.Explainer;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import io.scrimplb.proxy.filter.ClientRates;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.listener.BannedConnections;
 import io.scrimplb.proxy.listener.ClientLimit;
 import io.scrimplb.proxy.listener.Listeners;
@@ -85,6 +86,7 @@ public final class ProxyEngine implements ProxyServer {
     private final TlsContextFactory tls;
     private final Prober prober;
     private final BackgroundTrials trials;
+    private final HomePageProbes homePages;
     private final HealthChecks checks;
     private final MemberReports members;
     private final TunnelHub tunnels = new TunnelHub();
@@ -123,6 +125,7 @@ public final class ProxyEngine implements ProxyServer {
         members = new MemberReports(loops, () -> compiled, context.trials(), prober);
         trials = new BackgroundTrials(loops, context, () -> compiled);
         trials.start();
+        homePages = new HomePageProbes(loops, context, () -> compiled);
     }
 
     /**
@@ -314,6 +317,25 @@ public final class ProxyEngine implements ProxyServer {
     /** Returns the endpoints whose application was asleep and could not be started again. */
     public List<UnhealthyEndpoint> failedToStart() {
         return compiled.failedToStart();
+    }
+
+    /**
+     * Requests the home page of each application whose visitors wait, to find the {@linkplain #slowApplications slow
+     * applications}. Call this about once a second. Does not block.
+     */
+    public void probeHomePages() {
+        if (!context.draining()) {
+            homePages.advance();
+        }
+    }
+
+    /** Returns the applications that hang or are too slow for their visitors, by name. */
+    public Map<String, Responsiveness.Slowness> slowApplications() {
+        Map<String, Responsiveness.Slowness> slow = new HashMap<>();
+        for (Upstream upstream : context.snapshot().upstreams().values()) {
+            upstream.responsiveness().slowness().ifPresent(why -> slow.put(upstream.name(), why));
+        }
+        return slow;
     }
 
     /** Returns the periodic health checks, so that they can be shared with other load balancers. */

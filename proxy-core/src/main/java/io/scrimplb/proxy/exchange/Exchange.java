@@ -13,6 +13,7 @@ import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
@@ -75,6 +76,7 @@ public final class Exchange {
     private final RequestFacts facts = new RequestFacts();
     private final RoutedUrl url = new RoutedUrl(facts);
     private final OutgoingRequest request = new OutgoingRequest();
+    private final ResponseWait wait = new ResponseWait();
     private final ExchangeProgress progress;
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
@@ -403,6 +405,15 @@ public final class Exchange {
         return request.isDiscarding() || (request.done() && !isFromLoadBalancer());
     }
 
+    /**
+     * Records that the client has shut down its sending side. That is all that we see when an HTTP/1.1 client gives up, but
+     * the exchange goes on, in case the client still reads.
+     */
+    public void onHalfClose() {
+        wait.markVisitorLeft();
+        recordIfVisitorFailed();
+    }
+
     /** Returns whether the endpoint currently cannot accept more of the request body. */
     public boolean endpointIsFull() {
         EndpointStream to = endpoint;
@@ -639,6 +650,7 @@ public final class Exchange {
         if (facts.location.mayChange(head, facts.responseEdits, search.attempt().endpoint())) {
             facts.pipeline(resources).add(facts.location);
         }
+        countIfQuickPage(head);
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
             search.attempt().openEnded(head.isEventStream());
@@ -666,6 +678,18 @@ public final class Exchange {
         request.drop();
         client().sendHead(head, facts, framing, request.done());
         written();
+    }
+
+    /** Static files and errors do not count, because they stay quick when the application behind them is overloaded. */
+    private void countIfQuickPage(ResponseHead head) {
+        Responsiveness application = accounting.responsiveness();
+        if (application != null
+                && application.awaitsHomePage()
+                && !wait.isLong()
+                && head.status < 300
+                && !head.hasLastModified()) {
+            application.countQuickPage(accounting.path());
+        }
     }
 
     private @Nullable PauseAllowance allowPause(ResponseHead head) {
@@ -803,6 +827,7 @@ public final class Exchange {
     }
 
     private void responded(int status) {
+        wait.end();
         search.attempt().responded(status, request.endNanos(), client().peer().inet());
         accounting.responded(status);
     }
@@ -903,6 +928,7 @@ public final class Exchange {
             findEndpoint();
             return;
         }
+        trackWait(nowNanos);
         EndpointStream from = endpoint;
         if (from == null) {
             if (search.attempt().isWaiting()) {
@@ -923,6 +949,27 @@ public final class Exchange {
         LocalReply overdue = progress.overdue(nowNanos, deadlines(), client(), from, request, awaitsContinue());
         if (overdue != null) {
             fail(overdue);
+        }
+    }
+
+    /** Measures how long the visitor has been waiting for the application. The time of an upload does not count. */
+    private void trackWait(long nowNanos) {
+        Responsiveness application = accounting.responsiveness();
+        if (application == null || progress.responseStarted() || held != null || awaitsBody) {
+            return;
+        }
+        EndpointStream to = endpoint;
+        if (to == null || request.done() || !to.isWritable()) {
+            wait.sweep(application, search.attempt().isWaiting(), nowNanos);
+            recordIfVisitorFailed();
+        } else {
+            wait.end();
+        }
+    }
+
+    private void recordIfVisitorFailed() {
+        if (wait.hasFailedVisitor()) {
+            accounting.record(ErrorCause.NO_ANSWER, search.attempt().retries());
         }
     }
 
@@ -1045,8 +1092,9 @@ public final class Exchange {
 
     /** Aborts the exchange because the client's connection or stream has closed. */
     public void clientGone() {
+        wait.markVisitorLeft();
         dropEndpoint();
-        end(ErrorCause.CLIENT_ABORTED);
+        end(wait.hasFailedVisitor() ? ErrorCause.NO_ANSWER : ErrorCause.CLIENT_ABORTED);
     }
 
     /**
@@ -1122,6 +1170,7 @@ public final class Exchange {
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));
         search.reset();
+        wait.end();
         progress.end();
         ClientStream from = client();
         client = null;

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -61,6 +62,7 @@ public final class ExchangeRecord {
     private int status;
     private @Nullable ErrorCause failure;
     private boolean open;
+    private boolean recorded;
 
     ExchangeRecord(ExchangeResources resources) {
         this.resources = resources;
@@ -84,6 +86,7 @@ public final class ExchangeRecord {
         status = 0;
         failure = null;
         open = true;
+        recorded = false;
         request.take(head, resources.context().accessLog().enabled());
         InetAddress peer = from.peer().inet();
         address = from.listener().responder() == null
@@ -124,6 +127,17 @@ public final class ExchangeRecord {
     void attributeTo(@Nullable RequestCounters routeCounters, @Nullable Upstream routed) {
         counters = routeCounters;
         upstream = routed;
+    }
+
+    /** Returns the responsiveness of the application, or null unless this is a visitor's request for an application. */
+    @Nullable
+    Responsiveness responsiveness() {
+        return upstream == null || counters == null ? null : upstream.responsiveness();
+    }
+
+    /** Returns the requested path without its query. */
+    String path() {
+        return request.path().split("\\?", 2)[0];
     }
 
     /** Returns the heap used by the parts of the request head that are retained until the exchange ends. */
@@ -196,13 +210,37 @@ public final class ExchangeRecord {
         usage.transferred(loop, in, out);
     }
 
-    /** Counts and logs the exchange. A second call does nothing. */
+    /** Counts and logs the exchange, unless that has been done, and releases it. A second call does nothing. */
     void end(@Nullable ErrorCause ending, int retries) {
-        ClientStream stream = client;
-        if (!open || stream == null) {
+        if (!open) {
             return;
         }
         open = false;
+        try {
+            if (recorded) {
+                updateUsage();
+            } else {
+                record(ending, retries);
+            }
+        } finally {
+            // Mark the exchange as ended even if logging fails, or it would count as active forever.
+            resources.context().ended(resources.loop().index(), activity);
+            client = null;
+            facts = null;
+            address = null;
+            request.drop();
+            upstream = null;
+            counters = null;
+        }
+    }
+
+    /** Counts and logs the exchange, whose outcome may be certain before it ends. A second call does nothing. */
+    void record(@Nullable ErrorCause ending, int retries) {
+        ClientStream stream = client;
+        if (recorded || stream == null) {
+            return;
+        }
+        recorded = true;
         ErrorCause cause = ending == null ? failure : ending;
         int loop = resources.loop().index();
         long total = resources.loop().now() - startNanos;
@@ -216,25 +254,17 @@ public final class ExchangeRecord {
                     total,
                     resources.loop().now());
             countUsage(stream, application);
-            if (failure != null || status >= SERVER_ERROR || cause == ErrorCause.RESPONSE_CUT) {
+            if (failure != null
+                    || status >= SERVER_ERROR
+                    || cause == ErrorCause.RESPONSE_CUT
+                    || cause == ErrorCause.NO_ANSWER) {
                 application.failed(loop);
             }
         }
         if (cause != null) {
             application.countError(loop, cause);
         }
-        try {
-            log(stream, cause, total, retries);
-        } finally {
-            // Mark the exchange as ended even if logging fails, or it would count as active forever.
-            resources.context().ended(loop, activity);
-            client = null;
-            facts = null;
-            address = null;
-            request.drop();
-            upstream = null;
-            counters = null;
-        }
+        log(stream, cause, total, retries);
     }
 
     private void log(ClientStream stream, @Nullable ErrorCause cause, long total, int retries) {

@@ -122,6 +122,9 @@ public final class H1ClientConnection extends SweepableHandler {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent && phase != Phase.GONE) {
             inputEnded = true;
+            if (exchange != null) {
+                exchange.onHalfClose();
+            }
             watch.restart(h1.loop.tick());
             advance();
         } else {

@@ -171,6 +171,16 @@ public final class ResponseHead {
         return false;
     }
 
+    /** Returns whether the response has a {@code Last-Modified} header, as static files do. */
+    public boolean hasLastModified() {
+        for (int i = 0; i < lines.count; i++) {
+            if (Ascii.equals(bytes, lines.nameStart[i], lines.nameEnd[i], "last-modified")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether the response has no body, whatever its header says (RFC 9112, 6.3). */
     public boolean bodiless(boolean answersHead) {
         return answersHead || status == 204 || status == 304 || status < 200;

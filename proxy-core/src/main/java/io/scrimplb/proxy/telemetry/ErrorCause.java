@@ -47,6 +47,8 @@ public enum ErrorCause {
     UPSTREAM_TLS("upstream-tls"),
     UPSTREAM_RESET("upstream-reset"),
     UPSTREAM_TIMEOUT("upstream-timeout"),
+    /** The client gave up after a long wait for the first byte, while the application kept everybody waiting. */
+    NO_ANSWER("no-answer"),
     BAD_RESPONSE("bad-response"),
     /** The file server could not read or store a file. */
     FILE_UNAVAILABLE("file-unavailable"),

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.filter.AllowFilter;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Liveness;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -82,6 +83,7 @@ public record Upstream(
             ApplicationCounters counters,
             RequestQueue queue,
             RetryBudget retries,
+            Responsiveness responsiveness,
             AtomicInteger cursor,
             long sinceNanos) {
         /**
@@ -94,6 +96,7 @@ public record Upstream(
                     new ApplicationCounters(name, loops),
                     new RequestQueue(),
                     new RetryBudget(),
+                    new Responsiveness(),
                     new AtomicInteger(),
                     nowNanos);
         }
@@ -163,6 +166,10 @@ public record Upstream(
 
     public RetryBudget retries() {
         return state.retries();
+    }
+
+    public Responsiveness responsiveness() {
+        return state.responsiveness();
     }
 
     /**

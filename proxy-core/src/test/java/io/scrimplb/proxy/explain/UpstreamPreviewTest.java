@@ -20,6 +20,7 @@ import io.scrimplb.proxy.health.HealthInputs;
 import io.scrimplb.proxy.health.HealthState;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -112,7 +113,12 @@ final class UpstreamPreviewTest {
         return Upstream.plain(
                 new UpstreamSpec("app", policy, List.of()).with(limits),
                 new Upstream.State(
-                        new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, System.nanoTime()),
+                        new ApplicationCounters("app", 1),
+                        queue,
+                        new RetryBudget(),
+                        new Responsiveness(),
+                        cursor,
+                        System.nanoTime()),
                 all,
                 Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.HealthInputs;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HashKey;
@@ -78,7 +79,12 @@ final class AttemptTest {
         return Upstream.plain(
                 new UpstreamSpec("app", policy, List.of()).with(new QueueSpec(1, 10, Duration.ofMillis(1))),
                 new Upstream.State(
-                        new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, System.nanoTime()),
+                        new ApplicationCounters("app", 1),
+                        queue,
+                        new RetryBudget(),
+                        new Responsiveness(),
+                        cursor,
+                        System.nanoTime()),
                 all,
                 Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }

@@ -63,6 +63,7 @@ class ErrorHeaderIT {
             ErrorCause.CLIENT_CONNECTIONS,
             ErrorCause.CONNECTION_LIMIT,
             ErrorCause.GRPC_ERROR,
+            ErrorCause.NO_ANSWER,
             ErrorCause.RESPONSE_CUT,
             ErrorCause.TUNNEL_IDLE);
 

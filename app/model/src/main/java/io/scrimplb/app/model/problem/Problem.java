@@ -49,6 +49,9 @@ public record Problem(
     /** Means that an application's requests are failing even though its endpoints appear healthy. */
     public static final String FAILING = "failing";
 
+    /** Means that an application accepts requests, but answers them too late or never. */
+    public static final String SLOW = "slow";
+
     /** Means that an application is not running its intended version, after a rollback or failover. */
     public static final String VERSION = "version";
 

@@ -85,6 +85,7 @@ public final class LoadBalancerStatus implements Feature {
         context.addListener(reported);
         context.addListener(moved);
         context.addCheck(problems::check);
+        context.addCheck(proxy::probeHomePages);
         context.addProblems(() -> EndpointProblems.surplus(proxy));
         context.addProblems(() -> proxy.untrustedProxies().stream()
                 .map(peer -> RoutingProblem.UNTRUSTED_PROXY.about(ClientAddresses.text(peer)))
@@ -129,7 +130,8 @@ public final class LoadBalancerStatus implements Feature {
                         EndpointProblems.causes(proxy),
                         listed.get(),
                         config.shared(),
-                        absent.get()),
+                        absent.get(),
+                        proxy.slowApplications()),
                 Instant.now());
         problemsHash = judged.problems().hashCode();
         return new Status(
@@ -180,7 +182,11 @@ public final class LoadBalancerStatus implements Feature {
             fingerprintedTraffic = traffic;
             healthFingerprint = proxy.healthFingerprint();
         }
-        return new Activity(healthFingerprint + System.identityHashCode(control.status()) + problemsHash, traffic);
+        long changes = healthFingerprint
+                + System.identityHashCode(control.status())
+                + problemsHash
+                + proxy.slowApplications().hashCode();
+        return new Activity(changes, traffic);
     }
 
     private long traffic() {

@@ -207,6 +207,18 @@ public enum RoutingProblem implements ProblemCode {
                     "The load balancer cannot complete the requests ({cause}).",
                     "Run 'scrimp status {name}' to see the latest failures.")
             .withCondition(Problem.FAILING)),
+    APPLICATION_SLOW(error(
+                    Subject.APPLICATION,
+                    "{name} hangs or is too slow",
+                    "Visitors wait for responses, and the home page does not arrive within 5 seconds.",
+                    "Check its load and its database, or restart it. 'scrimp logs {name}' shows the requests.")
+            .withCondition(Problem.SLOW)),
+    QUEUE_TOO_SLOW(error(
+                    Subject.APPLICATION,
+                    "{name} is too slow",
+                    "Visitors wait in the queue, because the application is at its limit of concurrent requests.",
+                    "Add an instance, or raise max-in-flight.")
+            .withCondition(Problem.SLOW)),
     VERSION_HELD_BACK(error(
             Subject.APPLICATION,
             "Version {version} of {name} is held back",

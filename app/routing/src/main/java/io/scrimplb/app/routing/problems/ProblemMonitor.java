@@ -18,6 +18,7 @@ import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.health.Responsiveness.Slowness;
 import io.scrimplb.proxy.spec.AdminState;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -51,6 +52,7 @@ public final class ProblemMonitor {
      * @param listed the problems that the load balancer's features have already reported
      * @param absent the names of machines that were invited to join the cluster but are not connected now. Machines
      *     whose access has been revoked are left out
+     * @param slow the applications that keep their visitors waiting, by name
      */
     public record State(
             List<MemberStatus> members,
@@ -59,7 +61,8 @@ public final class ProblemMonitor {
             Map<String, Problem> causes,
             List<Problem> listed,
             SharedConfig shared,
-            Set<String> absent) {}
+            Set<String> absent,
+            Map<String, Slowness> slow) {}
 
     private final ReportedProblems reported;
     private final HighErrorRate errorRate;
@@ -342,6 +345,11 @@ public final class ProblemMonitor {
                     down.add(name);
                 }
             }
+            Slowness slowness = state.slow().get(name);
+            if (slowness != null && !down.contains(name)) {
+                to.add((slowness == Slowness.QUEUE ? RoutingProblem.QUEUE_TOO_SLOW : RoutingProblem.APPLICATION_SLOW)
+                        .about(name));
+            }
         }
         applications.finish(judged, machines, now, to::add);
         errorRate.find(judged, down, System.nanoTime(), (application, problem) -> to.add(problem));
@@ -362,7 +370,7 @@ public final class ProblemMonitor {
     private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
         String name = problem.subject().name();
         return switch (problem.state()) {
-            case Problem.DOWN, Problem.DEGRADED, Problem.FAILING ->
+            case Problem.DOWN, Problem.DEGRADED, Problem.FAILING, Problem.SLOW ->
                 shared.application(name).maintenance(now).isPresent();
             case Problem.AWAY -> shared.member(name, name) != AdminState.ENABLED;
             default -> false;

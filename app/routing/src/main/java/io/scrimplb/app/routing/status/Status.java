@@ -13,6 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The status of a process and its cluster, as returned by {@code /api/v1/status}. A backend reports no listeners and
@@ -99,5 +101,13 @@ public record Status(
         Map<String, String> titles = new LinkedHashMap<>();
         applications.forEach(application -> titles.put(application.name(), application.title()));
         return titles;
+    }
+
+    /** Returns the names of the applications that hang or are too slow for their visitors. */
+    public Set<String> slowApplications() {
+        return problems.stream()
+                .filter(problem -> problem.state().equals(Problem.SLOW))
+                .map(problem -> problem.subject().name())
+                .collect(Collectors.toSet());
     }
 }

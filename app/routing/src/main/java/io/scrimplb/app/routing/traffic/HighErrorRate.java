@@ -167,7 +167,9 @@ public final class HighErrorRate {
             Rates all,
             Map<ErrorCause, Double> causes,
             Function<EndpointStatus, Rates> rates) {
-        Rates unwanted = all.unwanted(causes);
+        // Visitors who give up are reported as a slow application, once that has lasted.
+        Rates unwanted = new Rates(
+                all.requests(), all.unwanted(causes).errors() - causes.getOrDefault(ErrorCause.NO_ANSWER, 0.0));
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
         boolean endpointFailing = blamed.filter(
                         endpoint -> rates.apply(endpoint).share() > ENDPOINT_ERROR_LIMIT)
@@ -190,6 +192,7 @@ public final class HighErrorRate {
                         // Find the most frequent cause. Ignore maintenance and routine client mistakes, such as a
                         // missing password.
                         .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
+                                && cause.getKey() != ErrorCause.NO_ANSWER
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())
                         .map(cause -> codeOf(cause.getKey())

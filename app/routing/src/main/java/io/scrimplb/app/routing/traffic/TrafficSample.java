@@ -73,7 +73,9 @@ public final class TrafficSample {
         long inFlight = waiting + inFlight(name);
         List<RequestCounters> http = requests.get(name);
         if (http != null) {
-            return http(http).add(0, recent(name, ErrorCause.RESPONSE_CUT) / seconds, inFlight, NO_LATENCIES);
+            // These failures have no status of 500 or more.
+            long failed = recent(name, ErrorCause.RESPONSE_CUT) + recent(name, ErrorCause.NO_ANSWER);
+            return http(http).add(0, failed / seconds, inFlight, NO_LATENCIES);
         }
         long sessions = endpoints.getOrDefault(name, Map.of()).values().stream()
                 .mapToLong(counters -> counters.recentAttempts(nowNanos))

@@ -408,7 +408,8 @@ final class VersionedSite {
                     Map.of(),
                     status.problems(),
                     SharedConfig.EMPTY,
-                    Set.of());
+                    Set.of(),
+                    Map.of());
             return new ProblemMonitor(new ReportedProblems(), new HighErrorRate(new NoRequests()), label -> label)
                     .judge(state, process.clock.instant()).problems().stream()
                             .filter(Problem::isError)

@@ -54,7 +54,9 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
         String place = subject.name().isEmpty()
                 ? subject + " on " + balancer.name() + " " + AddressText.of(balancer.address())
                 : subject.toString();
-        String condition = (problem.state() + ' ' + problem.key()).strip();
+        // An overloaded application is slow and failing by turns, which is one incident.
+        String state = problem.state().equals(Problem.SLOW) ? Problem.FAILING : problem.state();
+        String condition = (state + ' ' + problem.key()).strip();
         String detail =
                 condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
         String id = switch (kind) {

@@ -53,6 +53,7 @@ public final class StatusCommand {
                 "          scrimp status blog",
                 "          scrimp status --json | jq .summary",
                 "",
+                "'slow' means that visitors wait, and the application answers too late or never.",
                 "'failing' means that clients get errors although endpoints pass their checks.",
                 "'needs attention' means that one of the listed problems affects the application.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();

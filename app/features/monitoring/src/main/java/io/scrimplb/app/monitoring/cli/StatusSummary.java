@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /** Summarizes the problem list as a short state for each application and one sentence for the cluster. Stateless. */
 final class StatusSummary {
     /** Problem conditions, from most to least severe. */
-    private static final List<String> WORST = List.of(Problem.DOWN, Problem.FAILING, Problem.DEGRADED);
+    private static final List<String> WORST = List.of(Problem.DOWN, Problem.SLOW, Problem.FAILING, Problem.DEGRADED);
 
     private StatusSummary() {}
 

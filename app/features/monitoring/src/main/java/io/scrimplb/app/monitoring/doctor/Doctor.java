@@ -166,7 +166,8 @@ public final class Doctor {
         }
         return switch (kind) {
             case "listener", "port", "standard ports", "http3" -> "ports";
-            case Subject.APPLICATION -> problem.state().equals(Problem.FAILING) ? REQUESTS : EndpointCheck.NAME;
+            case Subject.APPLICATION ->
+                Set.of(Problem.FAILING, Problem.SLOW).contains(problem.state()) ? REQUESTS : EndpointCheck.NAME;
             case "drain",
                     Subject.APPLICATION_FILE,
                     "docker",

@@ -171,6 +171,7 @@ final class UsageLedger {
     synchronized void observe(Status status, Predicate<String> closed, long nowMillis, long nowNanos) {
         moveTo(nowMillis);
         long seconds = elapse(nowMillis, nowNanos);
+        Set<String> slow = status.slowApplications();
         Set<Account> present = Collections.newSetFromMap(
                 new IdentityHashMap<>(status.applications().size()));
         for (ApplicationStatus application : status.applications()) {
@@ -181,7 +182,7 @@ final class UsageLedger {
             Account account = account(application.name());
             account.state = isArriving || closed.test(application.name())
                     ? State.UNCOUNTED
-                    : isAvailable(application) ? State.UP : State.DOWN;
+                    : isAvailable(application) && !slow.contains(application.name()) ? State.UP : State.DOWN;
             account.absentSeconds = 0;
             present.add(account);
         }

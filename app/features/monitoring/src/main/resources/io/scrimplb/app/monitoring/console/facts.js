@@ -43,6 +43,8 @@ const BRIEF_CAUSES = {
   'port-closed-in-own-container': "Its target is inside Scrimp LB's container",
   'port-not-published': 'Its public port is not published',
   'endpoint-handshake-failed': 'HTTPS to the target fails',
+  'application-slow': 'Hangs or is too slow',
+  'queue-too-slow': 'Too slow: visitors wait in the queue',
   'last-endpoint-drained': 'No instance is in service',
   'route-protected': 'Closed, because its protection is missing',
   'paths-closed': 'Some paths are closed, because their protection is missing',

@@ -46,6 +46,7 @@ const ERROR_CAUSES = {
   'upstream-tls': 'HTTPS to the target failed',
   'upstream-reset': 'the target closed the connection',
   'upstream-timeout': 'the target did not respond in time',
+  'no-answer': 'the visitor gave up waiting for the target',
   'response-cut': 'the target stopped in mid-response',
   'unknown-host': 'no application for this address',
   'client-connections': 'client has too many connections',

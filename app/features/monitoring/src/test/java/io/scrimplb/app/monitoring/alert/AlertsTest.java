@@ -412,7 +412,7 @@ class AlertsTest {
 
     private void findProblems(ProblemMonitor monitor, ApplicationStatus application) {
         var input = new ProblemMonitor.State(
-                members, List.of(application), List.of(), Map.of(), List.of(), overrides, Set.of());
+                members, List.of(application), List.of(), Map.of(), List.of(), overrides, Set.of(), Map.of());
         problems.clear();
         problems.addAll(monitor.judge(input, clock.instant()).problems());
     }

@@ -2,6 +2,8 @@ package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -42,6 +44,7 @@ final class UsageLedgerTest {
     private final Map<String, ApplicationStatus> applications = new TreeMap<>();
     private final List<MemberStatus> others = new ArrayList<>();
     private final Set<String> closed = new HashSet<>();
+    private final List<Problem> problems = new ArrayList<>();
     private UsageLedger ledger = new UsageLedger(100);
     private long nanos;
 
@@ -74,7 +77,7 @@ final class UsageLedgerTest {
                 List.copyOf(applications.values()),
                 List.of(),
                 List.of(),
-                List.of(),
+                List.copyOf(problems),
                 List.of());
         ledger.observe(status, closed::contains, clock.millis(), nanos);
     }
@@ -107,6 +110,18 @@ final class UsageLedgerTest {
         return ledger.read(name, span, clock.millis()).stream()
                 .filter(Objects::nonNull)
                 .reduce(Usage.NONE, Usage::plus);
+    }
+
+    @Test
+    void theTimeInWhichAnApplicationIsSlowIsDowntime() {
+        offer("blog");
+        offer("shop");
+        pass(Duration.ofMinutes(3));
+        problems.add(RoutingProblem.APPLICATION_SLOW.about("blog"));
+        pass(Duration.ofMinutes(2));
+
+        assertThat(sum("blog", HistorySpan.HOUR).downSeconds()).isEqualTo(120);
+        assertThat(sum("shop", HistorySpan.HOUR).downSeconds()).isZero();
     }
 
     @Test

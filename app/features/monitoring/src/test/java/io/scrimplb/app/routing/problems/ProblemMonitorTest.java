@@ -28,6 +28,7 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MemberProblems.Entry;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.health.Responsiveness.Slowness;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
@@ -69,6 +70,7 @@ final class ProblemMonitorTest {
     private final List<CertificateStatus> certificates = new ArrayList<>();
     private final List<Problem> listed = new ArrayList<>();
     private final Set<String> absent = new HashSet<>();
+    private final Map<String, Slowness> slow = new HashMap<>();
     private SharedConfig shared = SharedConfig.EMPTY;
     private Instant now = Instant.parse("2026-05-01T12:00:00Z");
 
@@ -134,7 +136,7 @@ final class ProblemMonitorTest {
     private ProblemMonitor.Result judge() {
         return monitor.judge(
                 new ProblemMonitor.State(
-                        members, List.copyOf(applications), certificates, causes, listed, shared, absent),
+                        members, List.copyOf(applications), certificates, causes, listed, shared, absent, slow),
                 now);
     }
 
@@ -176,6 +178,23 @@ final class ProblemMonitorTest {
                 .hasSize(2)
                 .filteredOn(line -> line.contains("blog.yaml"))
                 .hasSize(1);
+    }
+
+    @Test
+    void aSlowApplicationIsReportedUnlessItIsDownAnyway() {
+        join("a", Claims.UNLIMITED, "192.168.1.10");
+        offer("blog", "a", 1, Map.of());
+        offer("shop", "a", 2, Map.of(EndpointFact.EJECTED, now));
+        offer("wiki", "a", 3, Map.of());
+        causes.put(
+                "shop 192.168.1.10:2",
+                RoutingProblem.ENDPOINT_NOT_RESPONDING.about("shop", arg("endpoint", "192.168.1.10:2")));
+        slow.putAll(Map.of("blog", Slowness.NO_ANSWER, "shop", Slowness.NO_ANSWER, "wiki", Slowness.QUEUE));
+
+        assertThat(judge().problems())
+                .map(problem -> problem.state() + ": " + problem.summary())
+                .containsExactlyInAnyOrder(
+                        "slow: blog hangs or is too slow", "down: shop is down", "slow: wiki is too slow");
     }
 
     @Test

@@ -205,7 +205,7 @@ components:
         object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
         severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
         summary: {type: string, description: "A short sentence, such as `blog is down`"}
-        condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
+        condition: {type: string, description: "For programs: `down`, `slow`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
         endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
         message: {type: string, description: "What is wrong, beginning with the messages of the causes"}
         hint: {type: string, description: "What to do, beginning with the hints of the causes. May be empty"}

@@ -560,7 +560,7 @@ components:
         severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
         summary: {type: string, description: "A short sentence, such as `blog is down`"}
         headline: {type: string, description: "The summary with the application's first domain in place of its name. Only in lists of the whole cluster"}
-        condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
+        condition: {type: string, description: "For programs: `down`, `slow`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
         endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
         message: {type: string, description: "What is wrong, beginning with the messages of the causes"}
         hint: {type: string, description: "What to do, beginning with the hints of the causes. May be empty"}

@@ -162,7 +162,7 @@ components:
         errors: {type: integer}
         bytes-in: {type: integer, description: From clients}
         bytes-out: {type: integer, description: To clients}
-        availability: {type: number, description: "Fraction of the observed time during which an endpoint was available, from 0 to 1"}
+        availability: {type: number, description: "Fraction of the observed time during which an endpoint was available and the application was not slow, from 0 to 1"}
     ApplicationRow:
       allOf:
         - {$ref: "#/components/schemas/Application"}
