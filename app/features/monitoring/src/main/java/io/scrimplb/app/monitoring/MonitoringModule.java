@@ -14,6 +14,7 @@ import io.scrimplb.app.monitoring.cli.CertsCommand;
 import io.scrimplb.app.monitoring.cli.DoctorCommand;
 import io.scrimplb.app.monitoring.cli.LogsCommand;
 import io.scrimplb.app.monitoring.cli.StatusCommand;
+import io.scrimplb.app.monitoring.cli.TestAlertCommand;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AccessLogSchema;
 import io.scrimplb.app.monitoring.config.AlertConfig;
@@ -80,7 +81,7 @@ public final class MonitoringModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("status", "certs", "logs", "doctor");
+        return List.of("status", "certs", "logs", "doctor", "test-alert");
     }
 
     @Override
@@ -90,6 +91,7 @@ public final class MonitoringModule implements FeatureModule {
             case "certs" -> new CertsCommand(context).spec();
             case "logs" -> new LogsCommand(context).spec();
             case "doctor" -> new DoctorCommand(context).spec();
+            case "test-alert" -> new TestAlertCommand(context).spec();
             default -> FeatureModule.super.command(name, context);
         };
     }
@@ -102,6 +104,7 @@ public final class MonitoringModule implements FeatureModule {
             to.addResources(
                     List.of(DoctorResource.of("backend", BackendChecks.of(() -> snapshot(backend), seeds, to))));
         }));
+        backend.add(AlertFeature.ofBackend(backend));
     }
 
     private static BackendChecks.Snapshot snapshot(BackendCore backend) {
@@ -186,7 +189,7 @@ public final class MonitoringModule implements FeatureModule {
         var machines = new MachineResource(
                 balancer.access(), fleet, balancer.conditions(), config::shared, balancer.control());
 
-        var alerts = new AlertFeature(
+        var alerts = AlertFeature.ofBalancer(
                 new AlertSources(
                         () -> routing.isSettled() ? Optional.of(report.recentStatus()) : Optional.empty(),
                         fleet::problemsOfPeers,
@@ -194,8 +197,7 @@ public final class MonitoringModule implements FeatureModule {
                         config::shared),
                 peers,
                 balancer.files(),
-                Worker::named,
-                clock);
+                AlertFeature.Means.real(clock));
 
         var diagnostics = new LoadBalancerChecks(
                 status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);

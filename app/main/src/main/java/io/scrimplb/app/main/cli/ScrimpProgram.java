@@ -36,7 +36,7 @@ final class ScrimpProgram {
                     "This machine",
                     List.of("lb", "backend", "orchestrator", "demo", "config", "reload", "backup", "restore")),
             Map.entry("Applications", List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance")),
-            Map.entry("Inspect", List.of("status", "console", "logs", "certs", "explain", "doctor")),
+            Map.entry("Inspect", List.of("status", "console", "logs", "certs", "explain", "doctor", "test-alert")),
             Map.entry(
                     "Access", List.of("invite", "members", "revoke", "token", "ban", "hash-password", "remove-user")));
 

@@ -54,6 +54,7 @@ final class ChangeEventsTest {
     /** The operations that record no change, each with its reason. */
     private static final Map<String, String> WITHOUT_EVENT = Map.of(
             "POST password-hashes", "computes a hash and stores nothing",
+            "POST test-alert", "sends a message and stores nothing",
             "POST tickets", "is a step of logging in",
             "POST session", "logs in",
             "DELETE session", "logs out",

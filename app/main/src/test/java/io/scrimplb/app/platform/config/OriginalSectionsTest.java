@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.monitoring.config.AlertConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +33,40 @@ final class OriginalSectionsTest {
         assertThat(DockerConfig.of(backend)).isPresent();
         assertThat(balancer.loadBalancer().timeouts().drain()).hasSeconds(1);
         assertThat(backend.backend().drain()).hasSeconds(2);
+    }
+
+    private static List<String> webhookPaths(LoadedConfig loaded) {
+        return loaded.config().loadBalancer().section(AlertConfig.class).orElseThrow().webhooks().stream()
+                .map(webhook -> webhook.url().getPath())
+                .toList();
+    }
+
+    @Test
+    void aBackendHasItsOwnWebhooksAndNotThoseInTheSectionOfTheLoadBalancer() throws Exception {
+        Loading both = file("{load-balancer-config: {alerts: {webhooks: ['https://a.test/lb']}},"
+                + " backend-config: {alerts: {webhooks: ['https://a.test/home']}}}");
+
+        assertThat(webhookPaths(both.as(Role.LOAD_BALANCER).load())).containsExactly("/lb");
+        assertThat(webhookPaths(both.as(Role.BACKEND).load())).containsExactly("/home");
+        assertThat(file("alerts: {webhooks: ['https://a.test/home']}")
+                        .as(Role.BACKEND)
+                        .load()
+                        .warnings())
+                .isEmpty();
+    }
+
+    @Test
+    void theVariableForWebhooksTakesAPlainUrl() throws Exception {
+        Loading backend = file("{}").as(Role.BACKEND);
+
+        assertThat(webhookPaths(backend.with("SCRIMP_ALERTS_WEBHOOKS", "https://a.test/home")
+                        .load()))
+                .containsExactly("/home");
+        assertThat(backend.with("SCRIMP_ALERTS_WEBHOOKS", "https://a.test/one,https://a.test/two")
+                        .problems())
+                .singleElement()
+                .asString()
+                .contains("as JSON");
     }
 
     @Test

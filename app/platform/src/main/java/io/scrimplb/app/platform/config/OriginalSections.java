@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the two sections in which the original Scrimp LB nested the keys that now stand at the top level. */
 public final class OriginalSections {
     /** The keys that both sections can have. Inside a section, they apply only to that section's role. */
-    static final Set<String> PER_ROLE = Set.of("docker", "state-dir", "timeouts");
+    static final Set<String> PER_ROLE = Set.of("alerts", "docker", "state-dir", "timeouts");
 
     private OriginalSections() {}
 

@@ -75,6 +75,7 @@ public final class BackendCore {
 
     private final Features features = new Features(FeatureGroup.BACKEND_ORDER);
     private @Nullable Applications applications;
+    private volatile LoadedConfig current;
 
     /**
      * Creates the components without starting them.
@@ -93,6 +94,7 @@ public final class BackendCore {
                 path -> new SavedStates(new StateDirectory(path), SavedStates.BACKEND_DIRECTORY, Worker::named));
         this.watch = new ConfigurationWatch(loaded, Role.BACKEND, files);
         this.loaded = watch.started();
+        this.current = this.loaded;
         this.cluster = new BackendMembership(loaded, identity, context.metrics(), files);
         this.status = new BackendStatus(
                 () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
@@ -143,10 +145,14 @@ public final class BackendCore {
         return features;
     }
 
-    /** Reads the configuration file again, and applies only its applications. */
+    /** Reads the configuration file again, and applies only its applications and alerts. */
     public synchronized Reload reload() {
-        Reload result = watch.reload(applications()::reload);
+        Reload result = watch.reload(fresh -> {
+            applications().reload(fresh);
+            current = fresh;
+        });
         if (result.applied()) {
+            context.reloaded();
             applications().awaitRoutes();
         }
         return result.withApplicationFiles(files, loaded);
@@ -165,6 +171,11 @@ public final class BackendCore {
     /** Returns the configuration that was loaded at startup. */
     public LoadedConfig loaded() {
         return loaded;
+    }
+
+    /** Returns the configuration that was loaded last. */
+    public LoadedConfig current() {
+        return current;
     }
 
     /** Returns the state directory, or empty if the backend has none. */

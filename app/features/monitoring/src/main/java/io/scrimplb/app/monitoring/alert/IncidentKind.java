@@ -10,12 +10,14 @@ enum IncidentKind {
     APPLICATION_LOST,
     /** A certificate has expired or will soon. */
     CERTIFICATE_NOT_RENEWED,
-    /** A load balancer is not responding or has left the cluster unexpectedly. */
+    /** A load balancer is not responding or has left the cluster unexpectedly, or a backend reaches none. */
     LOAD_BALANCER_LOST,
     /** Strangers can reach a route that was protected. No message tells of the end of such an incident. */
     PROTECTION_LOST,
     /** Any other problem. */
-    PROBLEM;
+    PROBLEM,
+    /** The operator tests the webhooks. Such an alert has no end, and is never saved. */
+    TEST;
 
     static IncidentKind of(Problem problem) {
         return switch (problem.subject().kind() + ' ' + problem.state()) {

@@ -23,7 +23,7 @@ public final class WebhookClient {
         this.calls = calls;
     }
 
-    /** @param sender the name of this load balancer */
+    /** @param sender the name of this machine */
     CompletableFuture<BoundedHttpClient.Reply> send(Webhook webhook, AlertMessage message, String sender) {
         CompletableFuture<BoundedHttpClient.Reply> reply = new CompletableFuture<>();
         calls.execute(() -> {

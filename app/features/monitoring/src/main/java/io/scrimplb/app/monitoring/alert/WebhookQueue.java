@@ -57,7 +57,7 @@ final class WebhookQueue {
     private @Nullable Problem problem;
 
     /**
-     * @param sender the name of this load balancer
+     * @param sender the name of this machine
      * @param firstPause the initial retry delay. The delay doubles with each retry, up to one minute
      * @param delivered called when the webhook accepts a message
      */

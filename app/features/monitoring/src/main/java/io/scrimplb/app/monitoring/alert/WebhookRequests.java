@@ -34,7 +34,7 @@ final class WebhookRequests {
     private WebhookRequests() {}
 
     /**
-     * @param sender name of this load balancer
+     * @param sender name of this machine
      * @param timeout how long to wait for the head of the response
      */
     static HttpRequest of(Webhook webhook, AlertMessage message, String sender, Duration timeout) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.catalogue;
 
+import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -28,6 +29,12 @@ public enum MonitoringProblem implements ProblemCode {
             "{group} has too many problems to send a separate alert for each",
             "Further problems of this kind will not get their own alerts.",
             "Run 'scrimp status' to list them.")),
+    TEST_ALERT(warning("alerts", "Test alert from {name}", "Alerts reach this webhook.", "")),
+    NO_BALANCER_REACHED(error(
+            "backend",
+            "{name} reaches no load balancer",
+            "Unless the network of {name} is at fault, all your sites are down.",
+            "Check the load balancer's machine, and run 'scrimp doctor' on {name}.")),
     BALANCER_WITHOUT_HTTPS(
             warning(
                     "load balancer",

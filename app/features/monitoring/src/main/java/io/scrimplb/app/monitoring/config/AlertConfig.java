@@ -31,13 +31,18 @@ public record AlertConfig(Duration after, List<Webhook> webhooks) {
         /** Slack's workflows have other paths, and take any fields as variables. */
         private static final Pattern SLACK = Pattern.compile("hooks\\.slack(-gov)?\\.com/services/.*");
 
-        /** Discord refuses the general JSON, and Slack finds commands in it, so their URLs imply their formats. */
+        /**
+         * Discord refuses the general JSON, Slack finds commands in it, and ntfy shows it raw, so their URLs imply their
+         * formats. With a query, ntfy can fill a template from the JSON.
+         */
         public Webhook {
             String place = (url.getHost() + url.getPath()).toLowerCase(Locale.ROOT);
             if (format == Format.JSON && DISCORD.matcher(place).matches()) {
                 format = place.endsWith("/slack") ? Format.SLACK : Format.DISCORD;
             } else if (format == Format.JSON && SLACK.matcher(place).matches()) {
                 format = Format.SLACK;
+            } else if (format == Format.JSON && place.startsWith("ntfy.sh/") && url.getQuery() == null) {
+                format = Format.NTFY;
             }
         }
     }

@@ -19,7 +19,7 @@ public final class AlertSchema implements ConfigSection {
                             ScalarTypes.choice("format", AlertConfig.Format.class),
                             "Format of the alerts. 'json' sends a JSON object. 'ntfy' sends plain text to an"
                                     + " ntfy topic, for push notifications on phones. 'discord' and 'slack' send a"
-                                    + " chat message, and are chosen automatically for the URLs of those services.")
+                                    + " chat message. The URLs of ntfy.sh, Discord and Slack imply their format.")
                     .defaultsTo("json"),
             Key.of(
                             "token",
@@ -37,8 +37,8 @@ public final class AlertSchema implements ConfigSection {
                                     "How long a problem must persist before an alert is sent. Raise it to"
                                             + " avoid alerts when your applications restart.")
                             .defaultsTo("5s")),
-            "Notifies webhooks when an application loses its last endpoint, a certificate is not renewed"
-                    + " or a load balancer is lost.");
+            "Notifies webhooks of problems, such as an application that is down or slow. A backend uses only its own"
+                    + " webhooks, and reports only that it has reached no load balancer for a minute.");
 
     @Override
     public Key<Values> key() {

@@ -129,7 +129,7 @@ class AlertsTest {
     private void start(String name) {
         Peers peers = new Peers();
         SavedStates files = new SavedStates(new StateDirectory(state.resolve(name)), this::worker);
-        AlertFeature alerts = new AlertFeature(
+        AlertFeature alerts = AlertFeature.ofBalancer(
                 new AlertSources(
                         () -> Optional.of(status(name)),
                         () -> reportsOf(peers.otherIds()),
@@ -137,10 +137,7 @@ class AlertsTest {
                         () -> overrides),
                 peers,
                 files,
-                this::worker,
-                clock,
-                NEVER,
-                Runnable::run);
+                new AlertFeature.Means(this::worker, clock, NEVER, Runnable::run));
         FeatureContext context = new FeatureContext();
         balancers.add(context);
         alerts.open(context);

@@ -115,6 +115,12 @@ final class WebhookRequestsTest {
     }
 
     @Test
+    void aTopicAtNtfyGetsPlainTextUnlessItHasATemplate() {
+        assertThat(body("https://ntfy.sh/topic", Format.JSON, "why")).startsWith("blog is down");
+        assertThat(body("https://ntfy.sh/topic?tpl=yes", Format.JSON, "why")).startsWith("{");
+    }
+
+    @Test
     void otherReceiversGetTheFieldsUnchanged() throws IOException {
         for (String url : List.of("https://notdiscord.com/api/webhooks/1", "https://hooks.slack.com/triggers/T0/1")) {
             assertThat(Json.parse(body(url, Format.JSON, LABEL)).path("text").asText())

@@ -219,8 +219,11 @@ final class EnvironmentLayer {
                 || target.type() instanceof MapType<?>
                 || (target.type() instanceof ListType<?> listType && listType.element() instanceof ObjectType);
         boolean json = value.startsWith("[") || value.startsWith("{");
-        boolean shorthand = target.type() instanceof ObjectType objectType
-                && objectType.shorthand().isPresent();
+        ValueType<?> element = target.type() instanceof ListType<?> ofElements ? ofElements.element() : target.type();
+        // A comma in the shorthand for an element is likely meant to separate two, which only JSON can express.
+        boolean shorthand = element instanceof ObjectType objectType
+                && objectType.shorthand().isPresent()
+                && !(list && value.contains(","));
         if (!json && target.type() instanceof MapType<?> map && map.listed()) {
             return Optional.of(Sequence.ofCommaSeparated(value, origin));
         }
@@ -231,7 +234,8 @@ final class EnvironmentLayer {
         if (json && (object || list)) {
             return DocumentParser.unlimited(origin.toString(), problems).parse(value, false);
         }
-        boolean split = target.type() instanceof ListType<?> listType && EverydaySchema.isCommaSeparated(listType);
+        boolean split = target.type() instanceof ListType<?> listType
+                && (shorthand || EverydaySchema.isCommaSeparated(listType));
         return Optional.of(split ? Sequence.ofCommaSeparated(value, origin) : Scalar.of(origin, value));
     }
 
