@@ -12,6 +12,7 @@ import io.scrimplb.app.platform.cli.TextTable;
 import io.scrimplb.app.platform.cluster.ClusterBootstrap;
 import io.scrimplb.app.platform.config.application.DocumentSchema;
 import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.QueuedStream;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.handover.RunningProcess;
 import io.scrimplb.app.platform.process.handover.ServiceManager;
@@ -51,6 +52,7 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public void prepare() {
+        QueuedStream.install();
         NativeLibraries.chooseDirectory();
     }
 
@@ -125,7 +127,7 @@ final class DefaultRoleRunner implements RoleRunner {
     @Override
     public int runDemo() throws StartException {
         Main.logOnlyWarnings();
-        NativeLibraries.chooseDirectory();
+        prepare();
         return run(signals -> signals.await(Demo.start(out)));
     }
 

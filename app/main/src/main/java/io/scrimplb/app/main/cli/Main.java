@@ -2,11 +2,17 @@ package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.platform.api.AdjustableLogging;
 import io.scrimplb.app.platform.cli.RoleRunner;
+import io.scrimplb.app.platform.process.QueuedStream;
 import java.io.Console;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
+import java.time.Duration;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import sun.misc.Signal;
 
 /** The entry point of the program. */
@@ -41,6 +47,9 @@ public final class Main {
     /** The system property that keeps picocli from searching the jar for Groovy. */
     private static final String NO_CLOSURES = "picocli.disable.closures";
 
+    /** How long the exit of a role waits for each of its standard streams to be read. */
+    private static final Duration LAST_LINES_WAIT = Duration.ofSeconds(2);
+
     private Main() {}
 
     public static void main(String[] args) {
@@ -54,11 +63,36 @@ public final class Main {
         if (interactive()) {
             logForTerminal(args.length > 0 && args[0].equals("lb"));
         }
-        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        PrintWriter out = writerTo(() -> System.out);
+        PrintWriter err = writerTo(() -> System.err);
         int code = new ScrimpProgram(roles.apply(out), System.getenv(), out, err, Main::interactive).run(args);
         stopHttpClients();
+        QueuedStream.awaitInstalled(LAST_LINES_WAIT);
         System.exit(code);
+    }
+
+    /** Looks the stream up for each write, because a role replaces it by a {@link QueuedStream}. */
+    private static PrintWriter writerTo(Supplier<PrintStream> stream) {
+        var current = new OutputStream() {
+            @Override
+            public void write(int value) {
+                stream.get().write(value);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) {
+                stream.get().write(bytes, offset, length);
+            }
+
+            /** A command that follows a log ends when its reader has gone, and learns that from this exception. */
+            @Override
+            public void flush() throws IOException {
+                if (stream.get().checkError()) {
+                    throw new IOException("cannot write");
+                }
+            }
+        };
+        return new PrintWriter(current, true, StandardCharsets.UTF_8);
     }
 
     /** Makes SIGQUIT do what it does in a JVM. It would otherwise end the native executable without a drain. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.main.runtime;
 
 import io.scrimplb.app.platform.feature.RunningRole;
+import io.scrimplb.app.platform.process.QueuedStream;
 import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.watchdog.Watchdog;
 import java.time.Duration;
@@ -26,6 +27,8 @@ public final class SignalLoop {
 
     /** Exit code after a second signal: 128 + 15 (TERM), as in shells. */
     private static final int FORCED = 143;
+
+    private static final Duration LAST_LINE_WAIT = Duration.ofMillis(200);
 
     /**
      * Depending on how it was started, the process cannot receive some signals: SIGHUP under {@code nohup}, and SIGINT
@@ -66,6 +69,7 @@ public final class SignalLoop {
             retire();
         } else {
             log.warn("second signal: exiting immediately and aborting requests in flight");
+            QueuedStream.awaitInstalled(LAST_LINE_WAIT);
             Runtime.getRuntime().halt(FORCED);
         }
     }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>If the watchdog itself wakes up late, the whole process was probably paused, for example by SIGSTOP, so that check
- * does not count. A thread is also not considered stuck if it is blocked on logging or may be paused in a debugger.
+ * does not count. A thread is also not considered stuck if it may be paused in a debugger.
  */
 public final class Watchdog implements AutoCloseable {
     static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -41,8 +41,6 @@ public final class Watchdog implements AutoCloseable {
 
     /** A healthy process is checked ten times less often, because each check wakes every monitored thread. */
     private static final int HEALTHY_CHECK_PERIODS = 10;
-
-    private static final String LOGGING = "org.slf4j.";
 
     private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
 
@@ -133,7 +131,7 @@ public final class Watchdog implements AutoCloseable {
             end(outOfMemory);
         } else if (thread.missed() >= STUCK_CHECKS) {
             StackTraceElement[] stack = thread.stack();
-            if (machine.debugged() || isLogging(stack)) {
+            if (machine.debugged()) {
                 thread.reset();
             } else {
                 String calls =
@@ -149,14 +147,6 @@ public final class Watchdog implements AutoCloseable {
         if (!closed) {
             machine.end(line);
         }
-    }
-
-    /**
-     * Returns whether a thread is blocked in the logger because stderr is not being read, for example after Ctrl-S in a
-     * terminal.
-     */
-    private static boolean isLogging(StackTraceElement[] stack) {
-        return Arrays.stream(stack).anyMatch(call -> call.getClassName().startsWith(LOGGING));
     }
 
     /** Handles uncaught exceptions of all threads. */

@@ -2,8 +2,6 @@ package io.scrimplb.app.platform.process.watchdog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -11,14 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** When the watchdog ends the process, with a simulated clock. */
 final class WatchdogTest {
@@ -112,36 +105,6 @@ final class WatchdogTest {
         check(Watchdog.STUCK_CHECKS + 1, SECOND);
 
         assertThat(ends).last().asString().contains("\tat " + WatchdogTest.class.getName());
-    }
-
-    /** Ctrl-S in a terminal stops every thread that logs, until Ctrl-Q. */
-    @Test
-    void aThreadThatWaitsForTheLogDoesNotEndTheProcess() throws Exception {
-        CountDownLatch writing = new CountDownLatch(1);
-        CompletableFuture<Void> taken = new CompletableFuture<>();
-        PrintStream stderr = System.err;
-        ExecutorService executor = Executors.newSingleThreadExecutor();
-        try {
-            thread = executor::execute;
-            check(1, SECOND);
-            System.setErr(new PrintStream(new OutputStream() {
-                @Override
-                public void write(int b) {
-                    writing.countDown();
-                    taken.join();
-                }
-            }));
-            executor.execute(() -> LoggerFactory.getLogger(WatchdogTest.class).warn("nobody reads this"));
-            writing.await();
-
-            check(3 * Watchdog.STUCK_CHECKS, SECOND);
-
-            assertThat(ends).isEmpty();
-        } finally {
-            System.setErr(stderr);
-            taken.complete(null);
-            executor.shutdown();
-        }
     }
 
     @Test
