@@ -66,6 +66,24 @@ class LauncherTest {
     }
 
     @Test
+    void aCommandStartsWithLittleMemoryBecauseItMayShareAContainerWithTheLoadBalancer() throws Exception {
+        assertThat(shell("sh bin/scrimp status")).contains("-Xms8m -Xmn2m");
+    }
+
+    @Test
+    void inTheImageTheKernelEndsACommandBeforeTheLoadBalancer() throws Exception {
+        write(
+                "entry",
+                Files.readString(Path.of("dist", "docker", "entry"))
+                        .replace("/data", "data")
+                        .replace("/var/run/docker.sock", "none")
+                        .replace("exec /usr/bin/scrimp \"$@\"", "exec cat /proc/self/oom_score_adj"));
+
+        assertThat(shell("sh entry status").strip()).isEqualTo("1000");
+        assertThat(shell("sh entry lb")).isEqualTo(shell("cat /proc/self/oom_score_adj"));
+    }
+
+    @Test
     void withoutSavedOptionsTheConfigurationIsReadOnlyIfItMayChangeThem() throws Exception {
         assertThat(shell("rm cache/lb-*; sh bin/scrimp lb")).contains("jvm-options lb --defaults");
         assertThat(shell("SCRIMP_LIMITS_MEMORY=1g sh bin/scrimp lb"))
