@@ -26,8 +26,11 @@ import java.util.concurrent.TimeoutException;
 
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
 public final class BanResources {
-    /** Maximum number of addresses per request. */
-    public static final int MAX_ADDRESSES = 4_000;
+    /** Maximum number of addresses per request. Any list that can be banned fits, so it is banned whole or not at all. */
+    public static final int MAX_ADDRESSES = Bans.MAX_BANS;
+
+    /** The longest IPv6 network takes 46 bytes with its quotes and comma. */
+    private static final int MAX_BODY_BYTES = MAX_ADDRESSES * 50;
 
     /** Maximum number of networks per response. */
     private static final int MAX_PAGE = 1_000;
@@ -74,8 +77,9 @@ public final class BanResources {
     public List<Resource> resources() {
         return List.of(
                 new Resource("GET", "/api/v1/bans", Access.READ, this::list),
-                new Resource("POST", "/api/v1/bans", Access.OPERATE, request -> change(request, true)),
-                new Resource("POST", "/api/v1/unbans", Access.OPERATE, request -> change(request, false)));
+                new Resource("POST", "/api/v1/bans", Access.OPERATE, MAX_BODY_BYTES, request -> change(request, true)),
+                new Resource(
+                        "POST", "/api/v1/unbans", Access.OPERATE, MAX_BODY_BYTES, request -> change(request, false)));
     }
 
     private Reply list(AdminRequest request) {

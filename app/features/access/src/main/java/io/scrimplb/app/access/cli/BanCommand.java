@@ -101,7 +101,13 @@ public final class BanCommand {
                         spec.commandLine(), "no address given; specify an address, --file or --list");
             }
 
-            change(context.loadBalancer(flags), all, undo.getAsBoolean(), CommandSpecs.value(length));
+            List<Network> distinct = all.stream().distinct().toList();
+            if (!undo.getAsBoolean() && distinct.size() > BanResources.MAX_ADDRESSES) {
+                throw new CommandFailure("nothing was banned, because the list has " + distinct.size()
+                        + " addresses, and the limit is " + BanResources.MAX_ADDRESSES
+                        + " bans; put a large list into the file of a 'deny' filter");
+            }
+            change(context.loadBalancer(flags), distinct, undo.getAsBoolean(), CommandSpecs.value(length));
             return ExitCode.OK;
         });
     }
@@ -126,7 +132,7 @@ public final class BanCommand {
         }
     }
 
-    /** Sends one batch of addresses, starting at index {@code from}. */
+    /** Sends one batch of addresses, starting at index {@code from}. Only a list of unbans can need several. */
     private static JsonNode send(
             ProcessApi process, String resource, List<Network> all, int from, Optional<String> length) {
         List<String> part = all.stream()

@@ -81,5 +81,5 @@ components:
       type: array
       description: IP addresses, and networks no larger than /8 for IPv4 or /16 for IPv6
       minItems: 1
-      maxItems: 4000
+      maxItems: 10000
       items: {type: string}
