@@ -261,11 +261,9 @@ public final class ClusterBootstrap {
         List<Seed> addresses = Stream.concat(configuredSeeds(config).stream(), invitation.addresses().stream())
                 .distinct()
                 .toList();
-        MachineKey key = MachineKey.generate();
+        String keyFile = invitation.id() + ".key";
         try {
-            // An invitation can be redeemed only once, so first make sure that the resulting credential can be saved.
-            directory.write("probe", "");
-            directory.delete("probe");
+            MachineKey key = keyForJoining(directory, keyFile);
             Enrollment.Answer answer = askUntilAnswered(invitation, addresses, role, key);
             var saved = new SavedCredential(
                     invitation.id(),
@@ -285,19 +283,39 @@ public final class ClusterBootstrap {
                 Files.deleteIfExists(state.resolve(SavedStates.DIRECTORY).resolve(Roster.FILE));
             }
             saved.write(directory);
+            directory.delete(keyFile);
             log.info("the invitation was accepted; this machine's credential is stored in {}", directory.path());
             return saved;
         } catch (IOException e) {
             throw new StartException(
                     StartException.Kind.CONFIGURATION,
                     "the credential of this machine cannot be saved in " + directory.path() + ": " + IoErrorText.text(e)
-                            + "; set STATE_DIRECTORY to a directory that this user can write to");
+                            + "; free some space there, or set STATE_DIRECTORY to a directory that this user can write to, and"
+                            + " run the same command again");
         } catch (SecretException e) {
             throw new StartException(
                     StartException.Kind.FAILED,
                     "this machine cannot join, because the load balancer's response to the invitation"
                             + " cannot be read; upgrade the older of the two machines");
         }
+    }
+
+    /**
+     * Returns the key of an earlier attempt, or saves a new one. An invitation admits only one key, but that key as often
+     * as it asks. So a join can be repeated after a crash, or after either machine could not save its result.
+     */
+    private static MachineKey keyForJoining(StateDirectory directory, String file) throws IOException {
+        Optional<String> earlier = directory.read(file);
+        try {
+            if (earlier.isPresent()) {
+                return MachineKey.parse(earlier.get());
+            }
+        } catch (SecretException damaged) {
+            log.debug("the key in {} is damaged, and is replaced", file);
+        }
+        MachineKey key = MachineKey.generate();
+        directory.write(file, key.reveal());
+        return key;
     }
 
     /** Returns whether this load balancer last ran in the cluster that has these past and current secrets. */
