@@ -90,6 +90,11 @@ public final class JsonErrorText {
         return plain.isEmpty() ? "unreadable" : plain;
     }
 
+    /** Returns whether a text has more tokens than {@link JsonLimits} allows. Its syntax may well be correct. */
+    public static boolean isTooLarge(JsonProcessingException fault) {
+        return String.valueOf(fault.getOriginalMessage()).startsWith("Token count");
+    }
+
     /** Describes why a value does not fit its type, as in {@code entries[2].name: must be a string}. */
     static String mismatch(IOException fault) {
         if (fault instanceof UnrecognizedPropertyException unknown) {

@@ -207,6 +207,10 @@ public final class DocumentParser {
     }
 
     private void reportSyntaxError(JsonProcessingException bad, boolean yaml) {
+        if (JsonErrorText.isTooLarge(bad)) {
+            problems.add(new ValueOrigin.InFile(name, 1, 1), "", "is too large: " + JsonErrorText.text(bad));
+            return;
+        }
         if (!(bad.getCause() instanceof MarkedYAMLException marked) || marked.getProblem() == null) {
             problems.add(
                     at(bad.getLocation()),

@@ -1,7 +1,9 @@
 package io.scrimplb.app.platform.admin;
 
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.JsonErrorText;
 import io.scrimplb.io.Utf8Text;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -80,6 +82,8 @@ public record AdminRequest(
     private <T> T bind(Function<JsonNode, T> reader) throws RequestRefusedException {
         try {
             return reader.apply(body().length == 0 ? Json.object() : Json.parse(body()));
+        } catch (StreamConstraintsException e) {
+            throw new RequestRefusedException(400, "the body is too large: " + JsonErrorText.text(e));
         } catch (IOException e) {
             throw new RequestRefusedException(400, "the body is not JSON");
         } catch (IllegalArgumentException e) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.platform.store;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -49,6 +50,8 @@ public final class DocumentContent {
                 return object;
             }
             throw new IllegalArgumentException("a document must be a JSON object");
+        } catch (StreamConstraintsException e) {
+            throw new IllegalArgumentException("the document is too large: " + JsonErrorText.text(e), e);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("this is not valid JSON: " + place(e) + JsonErrorText.text(e), e);
         }

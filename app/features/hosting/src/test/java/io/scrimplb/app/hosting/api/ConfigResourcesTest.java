@@ -256,6 +256,13 @@ final class ConfigResourcesTest {
     }
 
     @Test
+    void aDocumentWithTooManyValuesIsNotCalledInvalid() throws IOException {
+        Reply large = send("PUT", "", "{\"a\":[" + "1,".repeat(5_000) + "1]}");
+
+        assertThat(text(large)).startsWith("the document is too large").contains("4096");
+    }
+
+    @Test
     void invalidContentIsRefusedWithItsReason() throws IOException {
         Reply wrong = send("PUT", "", "{\"wrong\":1}");
         assertThat(wrong.status()).isEqualTo(422);
