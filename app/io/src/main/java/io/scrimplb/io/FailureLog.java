@@ -11,6 +11,12 @@ import org.slf4j.LoggerFactory;
  * and source location, is logged as an error only once. Thread-safe.
  */
 public final class FailureLog {
+    /** Implemented by the logger factory of a process that also shows failures in its status. */
+    public interface Observer {
+        /** Is called for every failure, on any thread. Must not block. */
+        void taskFailed(String name, Throwable failure);
+    }
+
     /** Maximum number of failure kinds that are tracked. Additional kinds are logged at DEBUG. */
     private static final int MAX_KINDS = 32;
 
@@ -36,6 +42,13 @@ public final class FailureLog {
         this.name = name;
     }
 
+    /** Describes an unexpected failure in a few words for the status. The message is left out, because it may quote a secret. */
+    public static String describe(Throwable failure) {
+        return failure instanceof OutOfMemoryError
+                ? "out of memory"
+                : "internal error (" + failure.getClass().getSimpleName() + ")";
+    }
+
     /** Runs a task and returns whether it completed normally. */
     public boolean run(Runnable task) {
         try {
@@ -54,6 +67,9 @@ public final class FailureLog {
             StackTraceElement[] trace = failure.getStackTrace();
             kind = failure.getClass().getName()
                     + (trace.length == 0 || failure instanceof OutOfMemoryError ? "" : " at " + trace[0]);
+            if (LoggerFactory.getILoggerFactory() instanceof Observer observer) {
+                observer.taskFailed(name, failure);
+            }
             if (logged.size() < MAX_KINDS && logged.add(kind)) {
                 log.get().error("{}: a task failed; please report this", name, failure);
             } else {

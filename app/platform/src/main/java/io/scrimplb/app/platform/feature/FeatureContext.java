@@ -1,19 +1,17 @@
 package io.scrimplb.app.platform.feature;
 
-import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.admin.Resource;
-import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.TaskFailures;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.io.FailureLog;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.membership.EventFanOut;
-import io.scrimplb.membership.Member;
-import io.scrimplb.membership.MemberDocument;
-import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * Collects the resources, checks and listeners that features register when they open. The order of registration is
@@ -40,7 +39,7 @@ public final class FeatureContext {
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
     private final Map<String, ProtectionTable> protectionTables = new ConcurrentHashMap<>();
     private final List<Runnable> damagedTables = new CopyOnWriteArrayList<>();
-    private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
+    private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>();
     private final FailureLog eventFailures = new FailureLog("cluster events");
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> checks = new CopyOnWriteArrayList<>();
@@ -52,6 +51,13 @@ public final class FeatureContext {
 
     public FeatureContext() {
         problemSources.add(lateAddresses::problems);
+        if (LoggerFactory.getILoggerFactory() instanceof TaskFailures tasks) {
+            problemSources.add(tasks::problems);
+        }
+        var announcements =
+                new AnnouncementReader(listeners, MemoryPlan::maxDefinitions, Worker.named("announcements"));
+        listeners.add(announcements);
+        problemSources.add(announcements::problems);
     }
 
     /** Returns the means to bind a configured address that the machine may not have yet. */
@@ -255,19 +261,6 @@ public final class FeatureContext {
     /** Returns a listener that forwards each event to all registered listeners. */
     public MembershipEvents listeners() {
         return new EventFanOut(listeners, eventFailures::run);
-    }
-
-    /** Parses each announcement once for all listeners. */
-    private final class AnnouncementReader implements MembershipEvents {
-        @Override
-        public void documentChanged(Member member, MemberDocument document, MemberFacts facts) {
-            Announcement announcement = AnnouncementCodec.decode(document, facts.claims());
-            for (MembershipEvents listener : listeners) {
-                if (listener instanceof AnnouncementEvents events) {
-                    eventFailures.run(() -> events.announced(member, announcement, facts));
-                }
-            }
-        }
     }
 
     private static <T> List<T> all(List<Supplier<List<T>>> sources) {

@@ -42,6 +42,17 @@ public enum PlatformProblem implements ProblemCode {
             "Part of the shared configuration has no effect on {machine}",
             "{error}.",
             "Correct the document, or revert its last change.")),
+    TASK_FAILED(error(
+            "task",
+            "A background task on {machine} has failed",
+            "The task '{name}' has failed within the last 10 minutes, so its work may be incomplete: {error}.",
+            "If memory is short, raise limits.memory. Otherwise, please report the error in the log. A restart repeats"
+                    + " the work.")),
+    ANNOUNCEMENT_NOT_READ(error(
+            "backend",
+            "{machine} serves no application of {name}",
+            "The announcement of {name} is not read, because {reason}.",
+            "Raise limits.memory and restart the load balancer, or remove applications.")),
     STATE_NOT_SAVED(warning(
             "state-dir",
             "{machine} cannot save its state",

@@ -169,6 +169,19 @@ public final class AnnouncementCodec {
                 : new AnnouncementCodec(claims).read(document);
     }
 
+    /** Returns the number of definitions in a document, without parsing them. */
+    public static int count(MemberDocument document) {
+        return (int) Math.max(0, document.text().lines().count() - 1);
+    }
+
+    /** Reads only what a document says about its machine, and refuses all definitions for the given reason. */
+    public static Announcement withoutDefinitions(MemberDocument document, String reason) {
+        var codec = new AnnouncementCodec(Claims.UNLIMITED);
+        codec.refuse(reason);
+        return codec.read(new MemberDocument(
+                document.revision(), document.text().lines().findFirst().orElse("") + "\n"));
+    }
+
     private Announcement read(MemberDocument document) {
         Iterator<String> lines = document.text().lines().iterator();
         Header header = parse(lines.next(), Header.class).orElse(null);

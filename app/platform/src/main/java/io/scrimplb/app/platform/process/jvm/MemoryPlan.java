@@ -107,6 +107,15 @@ public record MemoryPlan(
     /** The smallest socket budget. It holds 64 stalled downloads. */
     private static final long MIN_SOCKET_BYTES = 12 * MB;
 
+    /** The heap that stays free beside the most applications, to read an announcement and to plan. */
+    private static final long PLANNING_BYTES = 2 * MB;
+
+    /** A definition takes about 1 kB, so those that are kept take a fifth of the limit for applications. */
+    private static final long LIMIT_BYTES_PER_DEFINITION = 4_600;
+
+    /** Even the smallest load balancer reads two machines with a full directory of application files. */
+    private static final long LEAST_DEFINITIONS = 2_000;
+
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
 
@@ -234,6 +243,20 @@ public record MemoryPlan(
      */
     public static long applicationHeapBytes() {
         return MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / 2;
+    }
+
+    /**
+     * Returns the heap that the served applications may need by the planner's estimate. It is more than their {@linkplain
+     * #applicationHeapBytes budget}, because it would be wrong to refuse a site for a flood that may never come.
+     */
+    public static long applicationLimitBytes() {
+        long usable = MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory());
+        return Math.max(usable / 2, usable - PLANNING_BYTES);
+    }
+
+    /** Returns how many definitions of other machines this process may keep, whether or not they are served. */
+    public static long maxDefinitions() {
+        return Math.max(LEAST_DEFINITIONS, applicationLimitBytes() / LIMIT_BYTES_PER_DEFINITION);
     }
 
     /**
