@@ -1,7 +1,9 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
@@ -12,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Answers inquiries from members about how this load balancer routes an application. {@code scrimp add}, {@code
@@ -25,7 +28,7 @@ public final class PlacementAnswers implements MembershipEvents {
     private static final int MAX_WAITING = 32;
 
     private static final String FAILED =
-            "the change was not saved, because of a bug; please report the error shown in the load balancer's log";
+            "the load balancer has failed to apply the change; please report the error shown in its log";
 
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
@@ -54,21 +57,29 @@ public final class PlacementAnswers implements MembershipEvents {
             return;
         }
         if (inquiry.question() == Inquiry.Question.APPLIED) {
-            var applied = new Placement(inquiry.number(), Placement.State.FREE, List.of());
-            answerWhenInForce(member, inquiry, CompletableFuture.completedFuture(applied));
+            answerWhenInForce(
+                    member,
+                    inquiry,
+                    control.confirm()
+                            .thenCompose(status -> control.ask(registry ->
+                                    new Placement(inquiry.number(), Placement.State.FREE, registry.excessOf(member)))));
             return;
         }
         if (inquiry.question() != Inquiry.Question.ADDING
                 && inquiry.question() != Inquiry.Question.SERVING
                 && inquiry.question() != Inquiry.Question.REWRITING) {
             // Repeated requests are ignored until the change is in effect, to avoid reporting success too early.
-            control.runAfterAnnouncements(registry -> guards.answer(registry, member, inquiry)
-                    .ifPresentOrElse(
-                            stored -> answerWhenInForce(member, inquiry, stored), () -> waiting.remove(member.id())));
+            runOrFail(
+                    member,
+                    inquiry,
+                    registry -> guards.answer(registry, member, inquiry)
+                            .ifPresentOrElse(
+                                    stored -> answerWhenInForce(member, inquiry, stored),
+                                    () -> waiting.remove(member.id())));
             return;
         }
         // A busy control thread delays announcements. An answer that overtook them would describe the former target.
-        control.runAfterAnnouncements(registry -> {
+        runOrFail(member, inquiry, registry -> {
             waiting.remove(member.id());
             if (registry.spec().equals(control.spec())) {
                 registry.placement(member, inquiry, this::isOpen)
@@ -77,18 +88,40 @@ public final class PlacementAnswers implements MembershipEvents {
         });
     }
 
+    private void runOrFail(Member member, Inquiry inquiry, Consumer<Registry> task) {
+        control.runAfterAnnouncements(registry -> {
+            if (control.failure().isPresent()) {
+                answer(member, failed(inquiry));
+                return;
+            }
+            try {
+                task.accept(registry);
+            } catch (RuntimeException | Error e) {
+                answer(member, failed(inquiry));
+                throw e;
+            }
+        });
+    }
+
+    /** The change that {@link Inquiry.Question#APPLIED} asks about is saved already, so it cannot be refused. */
+    private Placement failed(Inquiry inquiry) {
+        return new Placement(
+                inquiry.number(),
+                inquiry.question() == Inquiry.Question.APPLIED ? Placement.State.FAULTY : Placement.State.REFUSED,
+                List.of(control.failure().map(Problem::details).orElse(FAILED)));
+    }
+
+    private void answer(Member member, Placement answer) {
+        waiting.remove(member.id());
+        answers.accept(member.id(), answer);
+    }
+
     /** The registry is ahead of the proxy, which is updated only several times a second. */
     private void answerWhenInForce(Member member, Inquiry inquiry, CompletableFuture<Placement> result) {
         CompletableFuture<Placement> inForce =
-                result.thenCompose(answer -> control.change(registry -> false).thenApply(status -> answer));
-        var unused = inForce.whenComplete((answer, failure) -> {
-            waiting.remove(member.id());
-            answers.accept(
-                    member.id(),
-                    failure == null
-                            ? answer
-                            : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(FAILED)));
-        });
+                result.thenCompose(answer -> control.confirm().thenApply(status -> answer));
+        var unused =
+                inForce.whenComplete((answer, failure) -> answer(member, failure == null ? answer : failed(inquiry)));
     }
 
     private boolean isOpen(ListenPort port) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
@@ -50,8 +51,11 @@ public final class SavedBackends {
     /** How often an unchanged file is rewritten. A file that is too old would be ignored at the next startup. */
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
-    /** Maximum total size of the saved announcements, in UTF-8 bytes. Backends that do not fit are omitted. */
-    private static final int MAX_CHARS = 3 << 20;
+    /**
+     * Maximum total size of the saved announcements, in UTF-8 bytes. Backends that do not fit are omitted. Writing the
+     * file takes several times its size, so a small heap allows less.
+     */
+    private static final int MAX_CHARS = (int) Math.min(3 << 20, MemoryPlan.applicationLimitBytes() / 12);
 
     /** @param cluster the text of a {@link ClusterMark} */
     @Json.EmptyIfMissing

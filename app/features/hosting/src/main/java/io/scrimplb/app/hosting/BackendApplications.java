@@ -6,6 +6,7 @@ import io.scrimplb.app.hosting.api.ApplicationResources;
 import io.scrimplb.app.hosting.api.ExportResources;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.edit.Editing;
+import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.hosting.export.ConfigExport;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -120,8 +121,12 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
     }
 
     @Override
-    public void awaitRoutes() {
-        editing.inquiries().awaitRoutes();
+    public List<String> awaitRoutes() {
+        try {
+            return editing.inquiries().awaitRoutes();
+        } catch (RefusedException e) {
+            return List.of(String.valueOf(e.getMessage()));
+        }
     }
 
     @Override

@@ -53,8 +53,8 @@ public final class BackendCore {
         /** Applies the application definitions from a reloaded configuration. */
         void reload(LoadedConfig fresh);
 
-        /** Waits up to several seconds until the load balancers route by the latest announcement. */
-        void awaitRoutes();
+        /** Waits up to several seconds until the load balancers route by the latest announcement. Returns the errors. */
+        List<String> awaitRoutes();
 
         /** Returns whether all requests finished in time when the backend left the cluster. */
         boolean isDrained();
@@ -153,7 +153,7 @@ public final class BackendCore {
         });
         if (result.applied()) {
             context.reloaded();
-            applications().awaitRoutes();
+            result = result.withErrors(applications().awaitRoutes());
         }
         return result.withApplicationFiles(files, loaded);
     }

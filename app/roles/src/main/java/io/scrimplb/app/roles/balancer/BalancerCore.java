@@ -188,6 +188,7 @@ public final class BalancerCore {
                 clock,
                 certificates.material());
         registry.setAccepting(false);
+        registry.setHeapLimit(MemoryPlan.applicationLimitBytes());
         var savedBackends = new SavedBackends(files, mark, clock);
         this.conditions = new MemberConditions(proxy.members(), cluster::reportProgress);
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);

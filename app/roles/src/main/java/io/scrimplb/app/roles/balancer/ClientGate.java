@@ -40,8 +40,12 @@ public final class ClientGate implements AutoCloseable {
     private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
     private volatile boolean routesKnown;
     private volatile boolean inForce;
+    private volatile boolean suspended;
     private volatile BooleanSupplier shared = () -> false;
     private volatile BooleanSupplier prepared = () -> true;
+
+    /** Guarded by this. */
+    private long renewedUntilNanos;
 
     // Once the worker has started, these fields are accessed only on its thread.
     private boolean waiting = true;
@@ -66,6 +70,7 @@ public final class ClientGate implements AutoCloseable {
         this.expireRoutesAt = expireRoutesAt;
         this.worker = worker;
         this.nanoTime = nanoTime;
+        this.renewedUntilNanos = nanoTime.getAsLong() + FOREVER_NANOS;
     }
 
     /**
@@ -151,7 +156,23 @@ public final class ClientGate implements AutoCloseable {
         }
         if (!waiting) {
             expires = shared.getAsBoolean();
-            expireRoutesAt.accept(now + (expires ? PAUSE_NANOS : FOREVER_NANOS));
+            renewUntil(now + (expires ? PAUSE_NANOS : FOREVER_NANOS));
+        }
+    }
+
+    private synchronized void renewUntil(long nanos) {
+        renewedUntilNanos = nanos;
+        if (!suspended) {
+            expireRoutesAt.accept(nanos);
+        }
+    }
+
+    /** Sets whether requests wait without a time limit of this gate, because the routes cannot be updated. */
+    synchronized void setSuspended(boolean next) {
+        if (suspended != next) {
+            suspended = next;
+            // The clocks of the event loops lag a little.
+            expireRoutesAt.accept(next ? nanoTime.getAsLong() - PAUSE_NANOS : renewedUntilNanos);
         }
     }
 
@@ -165,6 +186,9 @@ public final class ClientGate implements AutoCloseable {
     }
 
     List<String> notReady() {
+        if (suspended) {
+            return List.of("the routes cannot be updated");
+        }
         return inForce ? List.of() : List.of("the settings shared between the load balancers are not in effect yet");
     }
 

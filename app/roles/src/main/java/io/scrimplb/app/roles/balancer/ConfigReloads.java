@@ -2,6 +2,7 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.cluster.ClusterAddress;
@@ -14,6 +15,7 @@ import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.io.TimeLimit;
 import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.ClientListSpec;
@@ -21,7 +23,6 @@ import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -77,11 +78,7 @@ final class ConfigReloads implements Feature {
                     config.use(fresh);
                     others.accept(fresh);
                 });
-        List<String> errors = new ArrayList<>(result.errors());
-        if (result.applied()) {
-            whyNotApplied().ifPresent(errors::add);
-        }
-        return new Reload(result.applied(), errors, result.needRestart(), result.changed());
+        return result.applied() ? result.withErrors(whyNotApplied()) : result;
     }
 
     private Optional<Problem> unusableAddress(LoadedConfig fresh, Set<ListenAddress> open) {
@@ -108,8 +105,7 @@ final class ConfigReloads implements Feature {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
         return Stream.concat(
                 ClientListSpec.files(settings.defaults().withoutOverrides().filters()).stream(),
-                Stream.concat(settings.staticBackends().stream(), loaded.config().backend().applications().stream())
-                        .flatMap(application -> application.listFiles().stream()));
+                applicationsIn(loaded).flatMap(application -> application.listFiles().stream()));
     }
 
     /** Without an answer in time, the reload goes ahead, because the planner makes the same check. */
@@ -122,16 +118,36 @@ final class ConfigReloads implements Feature {
         return TimeLimit.awaitOrElse(loss, RELOAD_LIMIT, Optional.empty());
     }
 
-    private Optional<String> whyNotApplied() {
+    private List<String> whyNotApplied() {
         // The file's own applications take another way, as an announcement.
-        CompletableFuture<Optional<String>> outcome = config.applied()
-                .thenCompose(done -> control.change(registry -> false))
-                .handle((done, failure) -> Optional.ofNullable(failure)
-                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"));
+        CompletableFuture<List<String>> outcome = control.confirm()
+                .thenCompose(status -> config.applied())
+                .thenCompose(done -> control.confirm())
+                .handle((status, failure) -> failure == null
+                        ? status.problems().stream()
+                                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS)
+                                .filter(problem ->
+                                        isDefinedInFile(problem.subject().name()))
+                                .map(Problem::details)
+                                .toList()
+                        : List.of(control.failure()
+                                .map(Problem::details)
+                                .orElse("the routes, because of a bug; please report the error shown in the log")));
         return TimeLimit.awaitOrElse(
                 outcome,
                 RELOAD_LIMIT,
-                Optional.of("the routes, which were not updated within " + RELOAD_LIMIT.toSeconds()
+                List.of("the routes, which were not updated within " + RELOAD_LIMIT.toSeconds()
                         + " s; check the log and 'scrimp status'"));
+    }
+
+    private boolean isDefinedInFile(String name) {
+        return applicationsIn(config.loaded())
+                .anyMatch(application -> application.name().equals(name));
+    }
+
+    private static Stream<Application> applicationsIn(LoadedConfig loaded) {
+        return Stream.concat(
+                loaded.config().loadBalancer().staticBackends().stream(),
+                loaded.config().backend().applications().stream());
     }
 }

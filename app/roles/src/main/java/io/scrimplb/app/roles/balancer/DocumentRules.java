@@ -192,7 +192,8 @@ public final class DocumentRules implements ConfigurationRules {
 
     /** @param question returns empty if it has to be asked again, as while the process is starting */
     private Verdict onControlThread(Function<Registry, Optional<Verdict>> question) throws StoreException {
-        for (var limit = new TimeLimit(LIMIT); !limit.isOver(); ) {
+        for (var limit = new TimeLimit(LIMIT);
+                !limit.isOver() && control.failure().isEmpty(); ) {
             Optional<Verdict> verdict = control.ask(question, LIMIT).flatMap(Function.identity());
             if (verdict.isPresent()) {
                 return verdict.get();
@@ -419,13 +420,15 @@ public final class DocumentRules implements ConfigurationRules {
     public boolean awaitInForce() {
         // Static backends with host names reach the control loop only after their lookups.
         config.staticApplications();
-        return TimeLimit.awaitOrElse(control.change(registry -> false).thenApply(status -> true), LIMIT, false);
+        return TimeLimit.awaitOrElse(control.confirm().handle((status, failure) -> failure == null), LIMIT, false);
     }
 
     @Override
     public boolean isDefined(String application) {
         return !awaitInForce()
                 || control.status().registry().applications().stream()
-                        .anyMatch(status -> status.name().equals(application));
+                        .anyMatch(status -> status.name().equals(application))
+                || control.ask(registry -> registry.plan().leavesOut(application), LIMIT)
+                        .orElse(true);
     }
 }

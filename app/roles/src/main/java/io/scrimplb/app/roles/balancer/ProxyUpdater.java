@@ -98,6 +98,11 @@ final class ProxyUpdater implements ControlOutput {
     }
 
     @Override
+    public void setSuspended(boolean suspended) {
+        gate.setSuspended(suspended);
+    }
+
+    @Override
     public boolean listens() {
         return listens;
     }

@@ -76,6 +76,20 @@ class ClientGateTest {
     }
 
     @Test
+    void clientsWaitForAsLongAsTheRoutesCannotBeUpdated() {
+        start(true);
+        assertThat(servesAfter(1_000)).isTrue();
+
+        gate.setSuspended(true);
+        assertThat(servesAfter(60_000)).isFalse();
+        assertThat(gate.notReady()).isNotEmpty();
+
+        gate.setSuspended(false);
+        assertThat(servesAfter(0)).isTrue();
+        assertThat(gate.notReady()).isEmpty();
+    }
+
+    @Test
     void afterAPauseClientsWaitTenSecondsAtMost() {
         runAndPause(true);
 

@@ -488,6 +488,12 @@ public enum RoutingProblem implements ProblemCode {
             "The {error}.",
             "Run Scrimp as root, run 'setcap cap_net_bind_service=+ep' on the java binary, or set 'sysctl"
                     + " net.ipv4.ip_unprivileged_port_start=0'. In a Compose file, put that setting under 'sysctls'.")),
+    CHANGE_NOT_APPLIED(error(
+            "routes",
+            "{machine} cannot apply a change",
+            "The routes cannot be updated: {error}. Until a retry succeeds, {consequence}.",
+            "If memory is short, raise limits.memory and restart the load balancer. Otherwise, please report the error"
+                    + " in its log.")),
     PORT_NOT_BOUND(error(
             "listener",
             "Port {name} on {machine} cannot be opened",

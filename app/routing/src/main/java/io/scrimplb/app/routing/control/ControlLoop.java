@@ -1,10 +1,15 @@
 package io.scrimplb.app.routing.control;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.platform.feature.AnnouncementEvents;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.Plan;
+import io.scrimplb.app.routing.planner.PlanInputs;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -31,7 +36,9 @@ import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,6 +60,10 @@ import org.slf4j.LoggerFactory;
  * Keeps the proxy's configuration up to date. The loop applies queued events to the registry, builds a new spec from
  * the registry, and installs the spec in the proxy. All work runs on one thread, which survives any exception. Posting
  * an event is thread-safe and does not block.
+ *
+ * <p>If an update fails, the loop reports a problem and retries. Meanwhile, the proxy keeps its last spec, in which the
+ * applications that have changed are closed, because the change may have been a password. If even that spec cannot be
+ * installed, all requests wait.
  */
 public final class ControlLoop implements AnnouncementEvents, RegistryAccess, AutoCloseable {
     /**
@@ -69,6 +80,15 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         }
     }
 
+    /** Says that the routes cannot be updated. The message is for the operator. */
+    public static final class NotAppliedException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        NotAppliedException(Problem problem) {
+            super(problem.details(), null, false, false);
+        }
+    }
+
     private static final Logger log = LoggerFactory.getLogger(ControlLoop.class);
     /** The thread wakes up at least this often, to notice when the wall clock is set or the host's addresses change. */
     private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -81,7 +101,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     private final Registry registry;
     private final ControlOutput output;
     private final Clock clock;
-    private final FailureLog failures = new FailureLog(log, "routing keeps its last configuration");
+    private final FailureLog failures = new FailureLog(log, "updating the routes");
     private final Mailbox mailbox = new Mailbox();
     private final SwapThrottle pacer;
 
@@ -107,6 +127,19 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
      */
     private boolean behind;
 
+    /** The last spec that the planner made and the proxy took, and its inputs. */
+    private ProxySpec planned = ProxySpec.empty();
+
+    private @Nullable PlanInputs plannedFrom;
+
+    /** The events that were taken from the mailbox, but have yet to be handled. */
+    private final Deque<Mailbox.Event> unhandled = new ArrayDeque<>();
+
+    /** Why the last update failed, or null if it succeeded. */
+    private volatile @Nullable Problem failure;
+
+    private volatile boolean closed;
+
     /** The plan of the spec in force, until clients are accepted. */
     private @Nullable Plan unserved;
 
@@ -117,6 +150,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     /** Futures to complete once all changes made so far have taken effect. */
     private final List<CompletableFuture<ControlStatus>> waiting = new ArrayList<>();
+
+    /** The futures among them that fail if an update fails. */
+    private final Set<CompletableFuture<ControlStatus>> impatient = ConcurrentHashMap.newKeySet();
 
     private volatile ControlStatus status = ControlStatus.EMPTY;
 
@@ -288,6 +324,22 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         return done;
     }
 
+    /**
+     * Returns a future that completes once the proxy has been updated with all earlier changes. Unlike that of {@link
+     * #change}, it does not wait for retries, but fails with {@link NotAppliedException}. Use it to answer a person.
+     */
+    public CompletableFuture<ControlStatus> confirm() {
+        CompletableFuture<ControlStatus> done = change(known -> false);
+        impatient.add(done);
+        var unused = done.whenComplete((current, cause) -> impatient.remove(done));
+        return done;
+    }
+
+    /** Returns why the routes cannot be updated at present. May be called from any thread. */
+    public Optional<Problem> failure() {
+        return Optional.ofNullable(failure);
+    }
+
     /** Runs a short task that reads the registry, once the announcements received so far have been applied. */
     public void runAfterAnnouncements(Consumer<Registry> task) {
         mailbox.post(new Mailbox.OrderedEvent(task));
@@ -332,6 +384,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     /** Stops the control thread and waits up to 2 s for it to exit. The proxy keeps its last spec. Idempotent. */
     @Override
     public void close() {
+        closed = true;
         mailbox.close();
         if (Thread.currentThread() == thread) {
             return;
@@ -352,16 +405,72 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                 if (events == null) {
                     return;
                 }
-                turn(events);
+                unhandled.addAll(events);
+                turn();
             } catch (InterruptedException e) {
                 // No interrupt is expected, because close() signals this thread through the mailbox.
                 log.debug("interrupted", e);
             } catch (RuntimeException | Error e) {
-                behind = true;
-                failures.add(e);
-                pacer.swapped(System.nanoTime(), false);
+                fail(e);
             }
         }
+    }
+
+    /** Never throws, although memory may still be short. */
+    private void fail(Throwable cause) {
+        behind = true;
+        wanted = true;
+        // A proxy that is stopping refuses every spec, and must still serve its last requests.
+        boolean suspends = !closeChanged() && !closed;
+        output.setSuspended(suspends);
+        pacer.swapped(System.nanoTime(), false);
+        try {
+            report(cause, suspends);
+        } catch (RuntimeException | Error e) {
+            failures.add(e);
+        }
+    }
+
+    /** Returns false if the proxy may still serve something that a change has protected. */
+    private boolean closeChanged() {
+        try {
+            if (plannedFrom == null || !unhandled.isEmpty()) {
+                return false;
+            }
+            ProxySpec safe = plannedFrom.closeChanged(planned, registry.inputs());
+            var unused = output.apply(safe);
+            inForce = safe;
+            return true;
+        } catch (RuntimeException | Error e) {
+            return false;
+        }
+    }
+
+    private void report(Throwable cause, boolean suspended) {
+        Problem known = failure;
+        Problem problem = RoutingProblem.CHANGE_NOT_APPLIED
+                .of(
+                        arg("error", FailureLog.describe(cause)),
+                        arg(
+                                "consequence",
+                                suspended
+                                        ? "all requests wait"
+                                        : "new applications are not served, and those that have changed answer 503"))
+                .withSince(known == null ? clock.instant() : known.since());
+        List<Problem> problems = new ArrayList<>(status.problems());
+        problems.remove(known);
+        problems.add(0, problem);
+        status =
+                new ControlStatus(status.revision(), status.registry(), status.listeners(), problems, status.settled());
+        failure = problem;
+        if (!problem.equals(known)) {
+            log.error("{}", problem.details(), cause);
+        }
+        failImpatient(problem);
+    }
+
+    private void failImpatient(Problem problem) {
+        impatient.forEach(future -> future.completeExceptionally(new NotAppliedException(problem)));
     }
 
     private long sleepNanos() {
@@ -381,11 +490,22 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         return left.compareTo(Duration.ofNanos(waitNanos)) < 0 ? left.toNanos() : waitNanos;
     }
 
-    private void turn(List<Mailbox.Event> events) {
+    private void turn() {
         long start = System.nanoTime();
+        try {
+            update();
+        } finally {
+            long now = System.nanoTime();
+            pacer.worked(now, now - start);
+        }
+    }
+
+    private void update() {
         boolean changed = false;
-        for (Mailbox.Event event : events) {
+        boolean hasClusterProblem = false;
+        for (Mailbox.Event event; (event = unhandled.peek()) != null; unhandled.remove()) {
             changed |= take(event);
+            hasClusterProblem |= event instanceof Mailbox.ClusterProblemEvent;
         }
         // The first clients get the spec in force, however soon the next one follows.
         reportServed();
@@ -402,7 +522,11 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             swap();
             publish();
             behind = false;
-        } else if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {
+            if (failure != null) {
+                failure = null;
+                log.info("resolved: the routes are up to date again");
+            }
+        } else if (hasClusterProblem && !behind) {
             // The problem becomes visible without waiting for the proxy's next configuration update.
             publish();
         }
@@ -411,11 +535,16 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             waiting.clear();
             done.forEach(future -> future.complete(status));
         }
-        long now = System.nanoTime();
-        pacer.worked(now, now - start);
+        if (!pacer.requested()) {
+            failure().ifPresent(this::failImpatient);
+        }
     }
 
-    /** Handles one event. An event that throws an exception is dropped without affecting later events. */
+    /**
+     * Handles one event. An event that throws an exception is dropped without affecting later events.
+     *
+     * @throws OutOfMemoryError if the event must be repeated, because its sender does not hear of the failure
+     */
     private boolean take(Mailbox.Event event) {
         try {
             if (event instanceof Mailbox.ViewEvent view) {
@@ -454,11 +583,16 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             }
             return false;
         } catch (RuntimeException | Error e) {
-            log.error(
-                    "an unexpected error occurred while handling a cluster event, so the event was"
-                            + " skipped; please report this bug",
-                    e);
-            return true;
+            if (e instanceof OutOfMemoryError
+                    && (event instanceof Mailbox.ViewEvent || event instanceof Mailbox.AnnouncementEvent)) {
+                registry.invalidate();
+                throw e;
+            }
+            // While updates fail, so do the questions that need a plan. They are part of the same problem.
+            if (!behind) {
+                failures.add(e);
+            }
+            return registry.invalidate();
         }
     }
 
@@ -473,18 +607,14 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     private List<SpecProblem> swap() {
         ProxySpec next = registry.spec();
+        PlanInputs inputs = registry.inputs();
         List<SpecProblem> problems = List.of();
         boolean again = wanted || !unbound.isEmpty();
         output.handlesKnown(registry.handles(), registry.machineNames());
         output.drainsAnnounced(registry.announcedDrains());
         output.heapEstimated(registry.plan().heapBytes());
         if (again || !next.equals(inForce)) {
-            try {
-                problems = output.apply(next);
-            } catch (RuntimeException | Error e) {
-                pacer.swapped(System.nanoTime(), false);
-                throw e;
-            }
+            problems = output.apply(next);
             inForce = next;
             unserved = registry.plan();
             wanted = false;
@@ -494,6 +624,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                     .collect(Collectors.toSet());
             problemTracker.setFromProxy(problems, clock.instant());
         }
+        planned = inForce;
+        plannedFrom = inputs;
+        output.setSuspended(false);
         reportServed();
         pacer.swapped(System.nanoTime(), unbound.isEmpty());
         return problems;

@@ -27,6 +27,12 @@ public interface ControlOutput {
     /** Reports that clients are served by the spec of a plan. Not called while they still wait. */
     default void served(Plan plan) {}
 
+    /**
+     * Sets whether all new requests and connections must wait, because the proxy's spec is outdated and cannot be
+     * replaced. Must work without free memory.
+     */
+    default void setSuspended(boolean suspended) {}
+
     /** Returns whether {@link #apply} opens any listeners. */
     default boolean listens() {
         return true;

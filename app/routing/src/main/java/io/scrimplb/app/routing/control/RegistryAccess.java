@@ -20,7 +20,7 @@ public interface RegistryAccess {
         var unused = change(registry -> {
             try {
                 answer.complete(question.apply(registry));
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 answer.completeExceptionally(e);
             }
             return false;

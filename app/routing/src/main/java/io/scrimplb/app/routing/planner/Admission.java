@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.certificates.PemException;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.membership.Claims;
@@ -110,9 +111,14 @@ final class Admission {
                 connection.orElseThrow(),
                 addresses,
                 usable(definition, addresses),
-                accessHashes(application),
+                accessHashes(application, policy.defaults()),
                 Offer.of(definition, settings.policy()),
                 saysPublic(application)));
+    }
+
+    /** Returns the requested routes that a definition's source is allowed to use, without judging the definition. */
+    List<Route> routesOf(Definition definition) {
+        return routes(withLimitsBehindChild(definition), new ArrayList<>());
     }
 
     private boolean saysPublic(Application application) {
@@ -369,13 +375,10 @@ final class Admission {
                 .findFirst();
     }
 
-    private Set<String> accessHashes(Application application) {
+    static Set<String> accessHashes(Application application, ApplicationDefaults defaults) {
         Branch branch = application.branch();
-        String own = policy.defaults().guardedSettings(application).accessHash()
-                + (branch == null ? "" : branch.accessHash());
-        return Stream.of(
-                        own,
-                        policy.defaults().overrideSettings(application.name()).accessHash())
+        String own = defaults.guardedSettings(application).accessHash() + (branch == null ? "" : branch.accessHash());
+        return Stream.of(own, defaults.overrideSettings(application.name()).accessHash())
                 .filter(hash -> !hash.isEmpty())
                 .collect(Collectors.toSet());
     }

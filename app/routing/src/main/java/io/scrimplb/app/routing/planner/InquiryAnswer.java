@@ -51,6 +51,9 @@ public final class InquiryAnswer {
      */
     public List<String> obstacles(Application wanted, Plan trial, Set<Definition> edited) {
         String name = wanted.name();
+        if (trial.limit().displacesMoreThan(plan.limit())) {
+            return List.of(trial.limit().problem(List.of(name)).details());
+        }
         Set<Problem> obstacles = new LinkedHashSet<>();
         for (Route route : own(trial.admission().accepted(), name)
                 .flatMap(candidate -> candidate.routes().stream())
@@ -127,7 +130,9 @@ public final class InquiryAnswer {
                 .filter(edited::contains)
                 .count();
         boolean silenced = holder.name().equals(added) && editedMembers == 0 && answersInPlaceOf(holder, trial);
+        // Protection moves an application ahead of others that fit into the memory, and must not be refused for that.
         if (holder.first().isDormant()
+                || trial.leavesOut(holder.name())
                 || editedMembers == holder.members().size()
                 || (!silenced && trial.routes().routesOf(holder.name()).contains(route))) {
             return Optional.empty();
@@ -166,14 +171,18 @@ public final class InquiryAnswer {
      */
     public Placement serving(long number, Application wanted, Predicate<ListenPort> isOpen) {
         String name = wanted.name();
+        if (plan.limit().excess().stream()
+                .anyMatch(definition -> isOwn(definition, name) && isAsWanted(definition, wanted))) {
+            return new Placement(
+                    number,
+                    Placement.State.REFUSED,
+                    List.of(plan.limit().problem(List.of(name)).details()));
+        }
         boolean arrived = Stream.concat(
                         plan.admission().accepted().stream().map(Candidate::definition),
                         plan.admission().refused().stream().map(Admission.Refusal::definition))
                 .filter(definition -> isOwn(definition, name))
-                .map(Definition::application)
-                .anyMatch(known -> known.hasRoutesOf(wanted)
-                        && Objects.equals(
-                                known.options().settings(), wanted.options().settings()));
+                .anyMatch(definition -> isAsWanted(definition, wanted));
         // A shared document is in effect before anybody asks, and may have inherited settings from the file.
         if (!arrived && requester.kind() != Source.Kind.STATIC) {
             return new Placement(number, Placement.State.FREE, List.of());
@@ -231,6 +240,12 @@ public final class InquiryAnswer {
                         && plan.listeners().isEncrypted(route.port())
                         && CertificateNames.isLocal(route.host()));
         return new Placement(number, Placement.State.SERVED, urls, notes, localHttps, Optional.empty(), List.of());
+    }
+
+    private static boolean isAsWanted(Definition definition, Application wanted) {
+        Application known = definition.application();
+        return known.hasRoutesOf(wanted)
+                && Objects.equals(known.options().settings(), wanted.options().settings());
     }
 
     /** Says what an application inherits, and which others inherit its protection or decline it. */

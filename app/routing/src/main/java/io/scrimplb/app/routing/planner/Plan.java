@@ -41,13 +41,8 @@ import org.jspecify.annotations.Nullable;
 /** The result of the {@link Planner}: the proxy's spec, the status, the problems and the changes to the guards. Immutable. */
 public final class Plan {
 
-    /** Heap for an application with its counters and history, for an endpoint, and for a route. Measured and rounded up. */
-    private static final long APPLICATION_BYTES = 7_500;
-
-    private static final long ENDPOINT_BYTES = 10_000;
-    private static final long ROUTE_BYTES = 900;
-
     private final PlanSettings settings;
+    private final HeapLimit limit;
     private final Admission admission;
     private final SortedMap<String, MergedApplication> applications;
     private final RouteAssignment routes;
@@ -65,6 +60,7 @@ public final class Plan {
 
     Plan(PlanSettings settings, Planner.Decisions decisions, List<Guard> guardChanges, Instant now) {
         this.settings = settings;
+        this.limit = decisions.limit();
         this.admission = decisions.admission();
         this.applications = decisions.applications();
         this.routes = decisions.routes();
@@ -229,6 +225,19 @@ public final class Plan {
                 .toList();
     }
 
+    /** Returns why some applications of the source with the given handle do not fit into the memory, if that is so. */
+    public List<String> excessOf(String handle) {
+        return findings.of(handle).stream()
+                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS)
+                .map(Problem::details)
+                .toList();
+    }
+
+    /** Returns whether an application is defined, but is missing from {@link #applications} for lack of memory. */
+    public boolean leavesOut(String name) {
+        return limit.leavesOut(name);
+    }
+
     /** Returns the status of all applications, sorted by name. */
     public List<ApplicationStatus> applications() {
         return statuses;
@@ -298,9 +307,9 @@ public final class Plan {
         long endpoints = admission.accepted().stream()
                 .mapToLong(candidate -> Math.max(1, candidate.addresses().size()))
                 .sum();
-        return applications.size() * APPLICATION_BYTES
-                + endpoints * ENDPOINT_BYTES
-                + routes.served().size() * ROUTE_BYTES;
+        return applications.size() * HeapLimit.APPLICATION_BYTES
+                + endpoints * HeapLimit.ENDPOINT_BYTES
+                + routes.served().size() * HeapLimit.ROUTE_BYTES;
     }
 
     /** Returns the applications to announce to parent load balancers, sorted by name. */
@@ -347,6 +356,10 @@ public final class Plan {
 
     PlanSettings settings() {
         return settings;
+    }
+
+    HeapLimit limit() {
+        return limit;
     }
 
     Admission admission() {

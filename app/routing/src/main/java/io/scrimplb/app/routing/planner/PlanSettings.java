@@ -16,6 +16,7 @@ import java.util.Set;
  * @param knowsGuards false if saved guards are lost. Only the applications that restrict all requests are then served
  * @param missingDefaults see {@link DefaultsCheck#missing}. An application that lacks one answers its requests with 503
  * @param lostProxies see {@link DefaultsCheck#lostProxies}. An application that admits one of them answers 503
+ * @param heapLimitBytes the heap that the served applications may need together; see {@link HeapLimit}
  */
 public record PlanSettings(
         RegistryPolicy policy,
@@ -26,4 +27,5 @@ public record PlanSettings(
         boolean knowsProtection,
         boolean knowsGuards,
         List<Restriction> missingDefaults,
-        List<String> lostProxies) {}
+        List<String> lostProxies,
+        long heapLimitBytes) {}

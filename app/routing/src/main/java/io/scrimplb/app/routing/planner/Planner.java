@@ -25,6 +25,7 @@ public final class Planner {
 
     /** The outcome of the rules, before it is translated for the proxy. */
     record Decisions(
+            HeapLimit limit,
             Admission admission,
             SortedMap<String, MergedApplication> applications,
             RouteAssignment routes,
@@ -63,10 +64,11 @@ public final class Planner {
         SortedMap<Route, Guard> guards = new TreeMap<>(Route.ORDER);
         storedGuards.forEach(guard -> guards.put(guard.route(), guard));
         SortedMap<Route, Guard> changes = new TreeMap<>(Route.ORDER);
+        var limit = new HeapLimit(definitions, settings);
         // A changed guard can admit or hold back other definitions. The plan must be the one that a load balancer
         // computes from the changed guards.
         for (int round = 1; ; round++) {
-            Decisions decisions = decide(definitions, settings, versions, guards.values(), now);
+            Decisions decisions = decide(limit, settings, versions, guards.values(), now);
             decisions.guardChanges().forEach(guard -> changes.put(guard.route(), guard));
             if (decisions.guardChanges().isEmpty() || round == maxRounds) {
                 reportUnsettled(decisions);
@@ -84,14 +86,15 @@ public final class Planner {
     }
 
     private static Decisions decide(
-            Collection<Definition> definitions,
+            HeapLimit limit,
             PlanSettings settings,
             RolloutInput versions,
             Collection<Guard> storedGuards,
             Instant now) {
         var findings = new Findings();
         var admission = new Admission(settings, findings);
-        definitions.forEach(admission::judge);
+        limit.admitted().forEach(admission::judge);
+        limit.report(findings);
 
         var guards = new Guards(storedGuards, settings.policy(), admission.accepted());
         List<Admission.Refusal> refusals = new ArrayList<>(admission.refused());
@@ -124,6 +127,15 @@ public final class Planner {
         var routes = new RouteAssignment(settings.policy(), guards, findings);
         routes.assign(applications.values());
         routes.recordSharedServers(admission.accepted());
+        // A closed route costs memory too, so close only those whose requests another application would get.
+        for (Definition definition : limit.excess()) {
+            List<Route> covered = admission.routesOf(definition).stream()
+                    .filter(route -> routes.fallback(route).isPresent())
+                    .toList();
+            if (!covered.isEmpty()) {
+                refusals.add(new Admission.Refusal(definition, covered));
+            }
+        }
         routes.close(refusals);
         Consumer<MergedApplication> update = changed -> {
             applications.put(changed.name(), changed);
@@ -135,7 +147,7 @@ public final class Planner {
         for (String name : settings.policy().shared().closed(now)) {
             routes.routesOf(name).forEach(route -> guards.recordOffline(route, name));
         }
-        return new Decisions(admission, applications, routes, inheritance, guards, guards.changes(), findings);
+        return new Decisions(limit, admission, applications, routes, inheritance, guards, guards.changes(), findings);
     }
 
     /**

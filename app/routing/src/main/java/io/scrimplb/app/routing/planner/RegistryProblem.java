@@ -188,6 +188,12 @@ public enum RegistryProblem implements ProblemCode {
             notRouted(
                     "The definition is refused, because the load balancer already guards {limit} protected routes.",
                     "Run 'scrimp reopen \"*\"' to forget the closed routes that no application wants. 'scrimp status' lists the others.")),
+    TOO_MANY_APPLICATIONS(error(
+            Subject.APPLICATION,
+            "Some applications do not fit into the memory",
+            "There is no room for {names}. The memory of the load balancer holds about {limit} applications with one"
+                    + " domain and one instance each.",
+            "Raise limits.memory and restart the load balancer, or remove applications.")),
     PROTECTION_UNSETTLED(warning(
             Subject.APPLICATION,
             "The protection of {name} keeps changing",

@@ -5,6 +5,7 @@
  * Once per burst of changes, {@link io.scrimplb.app.routing.planner.Planner} computes a new plan in these steps:
  *
  * <ol>
+ * <li>{@code HeapLimit} leaves out the applications that do not fit into the memory.
  * <li>{@code Admission} accepts or refuses each definition as a whole. {@code EndpointAddressRules} checks its address.
  * <li>The accepted definitions are sorted by {@code Candidate.ORDER}.
  * <li>{@code Guards} ends the protection that a command has removed, and holds back the definitions that would open

@@ -25,6 +25,7 @@ import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.Plan;
+import io.scrimplb.app.routing.planner.PlanInputs;
 import io.scrimplb.app.routing.planner.PlanSettings;
 import io.scrimplb.app.routing.planner.Planner;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
@@ -120,6 +121,7 @@ public final class Registry {
     /** The filters for all applications that the last reload would have lost, which is why it was refused. */
     private List<FileDefaults.Place> refusedLoss = List.of();
 
+    private long heapLimitBytes = Long.MAX_VALUE;
     private boolean caughtUp = true;
     private boolean knowsGuards = true;
     private boolean accepting = true;
@@ -201,12 +203,22 @@ public final class Registry {
     }
 
     Plan planFor(List<Definition> definitions, RegistryPolicy rules, Collection<Guard> known) {
+        Instant now = clock.instant();
+        return Planner.plan(definitions, settingsWith(rules), rollouts.input(allHaveAnnounced(), now), known, now);
+    }
+
+    /** Returns the present inputs, without planning. */
+    public PlanInputs inputs() {
+        return new PlanInputs(definitions(), settingsWith(policy), List.copyOf(guards.values()));
+    }
+
+    private PlanSettings settingsWith(RegistryPolicy rules) {
         Set<String> ownCluster = members.present()
                 .filter(member -> !member.isBackend())
                 .map(member -> Branch.nameOf(member.member()))
                 .collect(Collectors.toSet());
         DefaultsCheck defaults = checkDefaults();
-        var settings = new PlanSettings(
+        return new PlanSettings(
                 rules,
                 addresses,
                 material,
@@ -215,9 +227,8 @@ public final class Registry {
                 caughtUp,
                 knowsGuards,
                 defaults.missing(),
-                defaults.lostProxies());
-        Instant now = clock.instant();
-        return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), known, now);
+                defaults.lostProxies(),
+                heapLimitBytes);
     }
 
     /** Returns the definitions of all sources, whether or not they are served. */
@@ -239,6 +250,11 @@ public final class Registry {
 
     private Source staticSource(Application application) {
         return Source.ofStaticBackends(application.origin().kind() == Origin.Kind.DOCUMENT ? "" : machine);
+    }
+
+    /** Discards the plan, after a change that has failed halfway. */
+    public boolean invalidate() {
+        return invalidateIf(true);
     }
 
     private boolean invalidateIf(boolean changed) {
@@ -302,6 +318,15 @@ public final class Registry {
                                         known.announcement().refusals().stream(),
                                         current.reportFor(known.handle()).stream())
                                 .toList()));
+    }
+
+    /** Returns why some of a member's definitions are not even considered, such as lack of memory. */
+    public List<String> excessOf(Member member) {
+        return members.find(member)
+                .map(known -> Stream.concat(
+                                known.announcement().refusals().stream(), plan().excessOf(known.handle()).stream())
+                        .toList())
+                .orElse(List.of());
     }
 
     // ---- Members
@@ -512,6 +537,12 @@ public final class Registry {
                 .withListening(next.forwarding().listenAddresses());
         // The policy is also set when this load balancer's own address has appeared or changed.
         readInterfaces();
+        return invalidateIf(true);
+    }
+
+    /** Sets how much heap the served applications may need together. Initially, there is no limit. */
+    public boolean setHeapLimit(long bytes) {
+        heapLimitBytes = bytes;
         return invalidateIf(true);
     }
 

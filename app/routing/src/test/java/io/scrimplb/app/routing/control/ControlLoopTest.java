@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.control;
 
+import static io.scrimplb.app.routing.registry.Definitions.ALLOW;
+import static io.scrimplb.app.routing.registry.Definitions.OPEN;
+import static io.scrimplb.app.routing.registry.Definitions.file;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,9 +13,11 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.Plan;
+import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
@@ -51,6 +56,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +75,8 @@ class ControlLoopTest {
     private volatile Set<String> known = Set.of();
     private final List<ProxySpec> served = new CopyOnWriteArrayList<>();
     private volatile boolean servable;
+    private volatile boolean lacksMemory;
+    private volatile boolean suspended;
     private List<SavedBackend> saved = List.of();
     private Set<InetSocketAddress> stopped = Set.of();
     private ControlLoop loop;
@@ -81,6 +89,11 @@ class ControlLoopTest {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {
                 return proxy.apply(spec);
+            }
+
+            @Override
+            public void setSuspended(boolean next) {
+                suspended = next;
             }
 
             @Override
@@ -101,6 +114,9 @@ class ControlLoopTest {
             @Override
             public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
                 known = Set.copyOf(handles.values());
+                if (lacksMemory) {
+                    throw new OutOfMemoryError("this stack trace is part of a test");
+                }
             }
 
             @Override
@@ -315,10 +331,14 @@ class ControlLoopTest {
         loop.ask(registry -> true).join();
         loop.ask(registry -> true).join();
         assertThat(result).isNotDone();
+        assertThat(suspended).as("the proxy takes no spec at all").isTrue();
+        assertThatThrownBy(() -> loop.confirm().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("all requests wait");
 
         failing.set(false);
         loop.applyAgain();
         result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(suspended).isFalse();
         assertThat(last().routes()).hasSize(1);
     }
 
@@ -400,6 +420,53 @@ class ControlLoopTest {
         freed.countDown();
         await().until(() -> loop.status().problems().isEmpty());
         assertThat(loop.status().listeners()).extracting(ListenerStatus::bound).containsExactly(true);
+    }
+
+    @Test
+    void aChangeThatCannotBeAppliedIsAnErrorAndClosesOnlyWhatItConcernsUntilARetrySucceeds() {
+        start(this::record, Duration.ZERO, Duration.ofMillis(20));
+        Application api = file("api", "wiki.test/api", OPEN, 1);
+        Application shop = file("shop", "shop.test/", OPEN, 1);
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, file("wiki", "wiki.test/", OPEN, 1), api, shop), FACTS);
+        loop.change(registry -> false).join();
+
+        lacksMemory = true;
+        loop.announced(backend(1), announcement(2, file("wiki", "wiki.test/", ALLOW, 2), api, shop), FACTS);
+
+        await().untilAsserted(() -> assertThat(answers()).containsExactly("503", "503", "shop open"));
+        await().untilAsserted(() -> assertThat(loop.status().problems())
+                .singleElement()
+                .matches(problem -> problem.isError() && problem.details().contains("out of memory")));
+
+        lacksMemory = false;
+
+        await().until(() -> loop.status().problems().isEmpty());
+        assertThat(answers()).containsExactly("wiki protected", "api protected", "shop open");
+    }
+
+    @Test
+    void aSiteWhoseProtectionFromTheConsoleCannotBeAppliedIsClosed() {
+        start(this::record, Duration.ZERO, Duration.ofHours(1));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(
+                backend(1),
+                announcement(1, file("wiki", "wiki.test/", OPEN, 1), file("shop", "shop.test/", OPEN, 1)),
+                FACTS);
+        loop.change(registry -> false).join();
+
+        lacksMemory = true;
+        loop.policy(TestCluster.policy(SharedConfigReader.read(Map.of("applications", Map.of("wiki", ALLOW)))
+                .config()));
+
+        await().untilAsserted(() -> assertThat(answers()).containsExactly("503", "503", "shop open"));
+    }
+
+    private List<String> answers() {
+        ProxySpec spec = last();
+        return Stream.of("wiki.test/", "wiki.test/api", "shop.test/")
+                .map(url -> Definitions.answer(spec, url))
+                .toList();
     }
 
     @Test

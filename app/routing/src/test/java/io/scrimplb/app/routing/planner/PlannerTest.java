@@ -39,7 +39,8 @@ class PlannerTest {
                 true,
                 true,
                 List.of(),
-                lostProxies);
+                lostProxies,
+                Long.MAX_VALUE);
         var versions = new RolloutInput(Map.of(), false, true, NOW);
         return Planner.plan(List.of(definition), settings, versions, List.of(), NOW, maxRounds);
     }

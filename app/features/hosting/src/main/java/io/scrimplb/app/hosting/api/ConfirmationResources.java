@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.api;
 
 import io.scrimplb.app.hosting.containers.ContainerWatcher;
 import io.scrimplb.app.hosting.edit.Inquiries;
+import io.scrimplb.app.hosting.edit.RefusedException;
 import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Change;
@@ -55,13 +56,15 @@ public final class ConfirmationResources implements Resource.Handler {
             }
             try {
                 watcher.orElseThrow().confirm();
+                inquiries.awaitRoutes();
+            } catch (RefusedException e) {
+                return Reply.text(409, String.valueOf(e.getMessage()));
             } catch (IOException e) {
                 return Reply.text(
                         409,
                         "the confirmation cannot be saved (" + IoErrorText.text(e)
                                 + "); set docker.traefik-confirmed to true instead");
             }
-            inquiries.awaitRoutes();
             LoggerFactory.getLogger(ConfirmationResources.class)
                     .info(
                             "{} has confirmed the use of Traefik's labels",

@@ -78,7 +78,7 @@ public final class ExportResources {
         }
     }
 
-    private Reply export(AdminRequest request) throws ConfigException, StoreException {
+    private Reply export(AdminRequest request) throws ConfigException, RefusedException, StoreException {
         boolean withSecrets = request.parameter("secrets").equals(Optional.of("true"));
         if (withSecrets && !request.caller().isAtSocket()) {
             return Reply.text(

@@ -192,16 +192,31 @@ public final class Inquiries implements MembershipEvents {
     /**
      * Waits until the load balancers route by what this process has announced. Those that are absent or do not answer
      * get the announcement when they return, so that is no failure.
+     *
+     * @return one line for each load balancer that has no room for some applications of this process
+     * @throws RefusedException if a load balancer cannot update its routes
      */
-    public synchronized void awaitRoutes() {
+    public synchronized List<String> awaitRoutes() throws RefusedException {
         if (loadBalancers().isEmpty()) {
-            return;
+            return List.of();
         }
+        List<Placement> received;
         try {
-            var unused = askEach(Inquiry.Question.APPLIED, "", "");
+            received = askEach(Inquiry.Question.APPLIED, "", "");
         } catch (RefusedException e) {
             LoggerFactory.getLogger(Inquiries.class).warn("the change is not in effect yet: {}", e.getMessage());
+            return List.of();
         }
+        for (Placement answer : received) {
+            if (answer.state() == Placement.State.FAULTY) {
+                throw new RefusedException(
+                        "the change is not in effect at a load balancer. " + String.join(" ", answer.notes()));
+            }
+        }
+        return received.stream()
+                .flatMap(answer -> answer.notes().stream())
+                .distinct()
+                .toList();
     }
 
     /**

@@ -78,7 +78,11 @@ public final class UserRemoval {
                 editing.drafts().savedFile(name).ifPresent(file -> editFile(name, file));
             }
         });
-        editing.inquiries().awaitRoutes();
+        try {
+            editing.inquiries().awaitRoutes();
+        } catch (RefusedException e) {
+            failures.add(String.valueOf(e.getMessage()));
+        }
         editing.balancer().ifPresentOrElse(this::runInCluster, this::reportOwnDefinitions);
         return new Result(
                 List.copyOf(changed),

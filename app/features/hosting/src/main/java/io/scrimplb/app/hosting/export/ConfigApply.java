@@ -113,7 +113,7 @@ public final class ConfigApply {
             throw e;
         }
         if (!proposal.files.isEmpty()) {
-            inquiries.awaitRoutes();
+            notes.addAll(inquiries.awaitRoutes());
         }
         state.closedRoutesNote().ifPresent(notes::add);
         return new Applied(previewOf(proposal, notes), events);

@@ -83,6 +83,10 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         }
     }
 
+    public Reload withErrors(List<String> more) {
+        return new Reload(applied, Stream.concat(errors.stream(), more.stream()).toList(), needRestart, changed);
+    }
+
     /** Returns this result together with the errors of the application files. */
     public Reload withApplicationFiles(Optional<SavedStates> files, LoadedConfig loaded) {
         List<String> all = new ArrayList<>(errors);
