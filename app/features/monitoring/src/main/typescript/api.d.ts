@@ -48,6 +48,8 @@ declare namespace Api {
     Get<'application-settings/{name}'>,
     { settings: Keys; access: Access; inherited: Access['inherited'] }
   >;
+  type Summary = With<Get<'log/summary'>, { events: Event[] }>;
+  type TopValue = Schemas['TopValue'];
   type Token = Get<'tokens'>['tokens'][number];
   type Totals = Always<Get<'overview'>['totals'], 'applications' | 'machines'>;
   type UploadChange = Described<'POST', 'uploaded-certificates'>;
@@ -108,6 +110,7 @@ declare namespace Api {
     'GET applications': With<Get<'applications'>, { applications: Application[] }>;
     'GET certificates': Certificates;
     'GET events': With<Get<'events'>, { events: Event[] }>;
+    'GET log/summary': Summary;
     'GET overview': Overview;
     'GET problems': Always<Get<'problems'>, 'count'>;
     'POST api-tokens': NewToken;

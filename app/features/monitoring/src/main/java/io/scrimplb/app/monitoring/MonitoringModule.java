@@ -2,16 +2,17 @@ package io.scrimplb.app.monitoring;
 
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
-import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.alert.AlertSources;
 import io.scrimplb.app.monitoring.api.DoctorResource;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.monitoring.api.MachineResource;
+import io.scrimplb.app.monitoring.api.RequestResources;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.cli.CertsCommand;
 import io.scrimplb.app.monitoring.cli.DoctorCommand;
+import io.scrimplb.app.monitoring.cli.EventsCommand;
 import io.scrimplb.app.monitoring.cli.LogsCommand;
 import io.scrimplb.app.monitoring.cli.StatusCommand;
 import io.scrimplb.app.monitoring.cli.TestAlertCommand;
@@ -19,6 +20,8 @@ import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AccessLogSchema;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertSchema;
+import io.scrimplb.app.monitoring.config.RequestLogConfig;
+import io.scrimplb.app.monitoring.config.RequestLogSchema;
 import io.scrimplb.app.monitoring.console.ConsoleFiles;
 import io.scrimplb.app.monitoring.doctor.BackendChecks;
 import io.scrimplb.app.monitoring.doctor.CheckAnswers;
@@ -33,8 +36,11 @@ import io.scrimplb.app.monitoring.report.FleetMonitor;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.LocalReport;
 import io.scrimplb.app.monitoring.report.Overview;
+import io.scrimplb.app.monitoring.report.RequestReports;
 import io.scrimplb.app.monitoring.report.SavedHistory;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
+import io.scrimplb.app.monitoring.requests.RequestLogs;
+import io.scrimplb.app.monitoring.requests.RequestStore;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
@@ -69,19 +75,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Provides the monitoring features: metrics, the access log, history, events, alerts, the doctor and the console. */
+/** Provides the monitoring features: metrics, the logs, history, events, alerts, the doctor and the console. */
 public final class MonitoringModule implements FeatureModule {
     public static final Descriptor LEASES =
             new Descriptor("scrimp_leases", "Applications that were announced with a lease.");
 
     @Override
     public List<ConfigSection> sections() {
-        return List.of(new AccessLogSchema(), new AlertSchema());
+        return List.of(new AccessLogSchema(), new RequestLogSchema(), new AlertSchema());
     }
 
     @Override
     public List<String> commandNames() {
-        return List.of("status", "certs", "logs", "doctor", "test-alert");
+        return List.of("status", "certs", "logs", "events", "doctor", "test-alert");
     }
 
     @Override
@@ -90,6 +96,7 @@ public final class MonitoringModule implements FeatureModule {
             case "status" -> new StatusCommand(context).spec();
             case "certs" -> new CertsCommand(context).spec();
             case "logs" -> new LogsCommand(context).spec();
+            case "events" -> new EventsCommand(context).spec();
             case "doctor" -> new DoctorCommand(context).spec();
             case "test-alert" -> new TestAlertCommand(context).spec();
             default -> FeatureModule.super.command(name, context);
@@ -120,7 +127,16 @@ public final class MonitoringModule implements FeatureModule {
     public void addTo(BalancerCore balancer) {
         AccessLogConfig accessLog =
                 balancer.settings().section(AccessLogConfig.class).orElseThrow();
-        var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer::label));
+        var requests = new RequestStore(
+                balancer.state().path().resolve(RequestStore.DIRECTORY),
+                () -> balancer.settings()
+                        .section(RequestLogConfig.class)
+                        .orElseThrow()
+                        .keep(),
+                balancer::label,
+                Worker.named("request-log"),
+                balancer.clock());
+        var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer::label), requests);
         balancer.setAccessLog(requestLogs);
         balancer.add(FeatureGroup.ACCESS_LOG, requestLogs);
 
@@ -137,7 +153,7 @@ public final class MonitoringModule implements FeatureModule {
                 events.add(event);
             }
         });
-        addReports(balancer, requestLogs, events, changes);
+        addReports(balancer, requests, events, changes);
     }
 
     private static Optional<String> undoPath(BalancerCore balancer, String revision, Caller caller) {
@@ -147,7 +163,7 @@ public final class MonitoringModule implements FeatureModule {
     }
 
     private static void addReports(
-            BalancerCore balancer, RequestLogs requestLogs, EventLog events, ConfigurationChanges changes) {
+            BalancerCore balancer, RequestStore requests, EventLog events, ConfigurationChanges changes) {
         ProxyEngine proxy = balancer.proxy();
         LoadBalancerStatus status = balancer.status();
         Routing routing = balancer.routing();
@@ -158,14 +174,13 @@ public final class MonitoringModule implements FeatureModule {
         Supplier<ProxySpec> spec = balancer.control()::spec;
         Supplier<LoadBalancerConfig> current = balancer::settings;
 
-        var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requestLogs.sampler()));
+        var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requests));
 
         var report = new LocalReport(
                 status::now,
                 proxy.traffic(),
                 () -> EndpointProblems.reasons(proxy),
                 cluster::seedStatus,
-                requestLogs.sampler(),
                 System::nanoTime);
         var monitor = new FleetMonitor(
                 report::status,
@@ -183,6 +198,7 @@ public final class MonitoringModule implements FeatureModule {
                 report,
                 events,
                 history,
+                new RequestReports(requests, report::recentStatus, balancer.roster()::away),
                 peers,
                 () -> routing.isSettled() && !alertConfig.get().webhooks().isEmpty());
         var overview = new Overview(fleet, spec, config::shared, () -> https(balancer));
@@ -208,6 +224,7 @@ public final class MonitoringModule implements FeatureModule {
                             .all());
             to.addResources(ConsoleFiles.resources());
             to.addResources(new HistoryResources(fleet).all());
+            to.addResources(new RequestResources(fleet, clock).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(seeds, to))));

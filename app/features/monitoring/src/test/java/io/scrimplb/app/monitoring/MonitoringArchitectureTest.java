@@ -14,6 +14,7 @@ final class MonitoringArchitectureTest {
                         "catalogue",
                         "config",
                         "accesslog",
+                        "requests",
                         "console",
                         "metrics",
                         "report",

@@ -36,7 +36,9 @@ final class ScrimpProgram {
                     "This machine",
                     List.of("lb", "backend", "orchestrator", "demo", "config", "reload", "backup", "restore")),
             Map.entry("Applications", List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance")),
-            Map.entry("Inspect", List.of("status", "console", "logs", "certs", "explain", "doctor", "test-alert")),
+            Map.entry(
+                    "Inspect",
+                    List.of("status", "console", "logs", "events", "certs", "explain", "doctor", "test-alert")),
             Map.entry(
                     "Access", List.of("invite", "members", "revoke", "token", "ban", "hash-password", "remove-user")));
 
@@ -175,6 +177,9 @@ final class ScrimpProgram {
                 .description("Shows the version")
                 .build());
         top.usageMessage().commandListHeading("").footerHeading("%n").width(100);
+        // The synopsis names both options, which leaves the screen to the commands.
+        top.usageMessage().customSynopsis("scrimp [--help] [--version] COMMAND");
+        top.usageMessage().sectionMap().remove(UsageMessageSpec.SECTION_KEY_OPTION_LIST);
         top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, callbacks);
         return top;
     }

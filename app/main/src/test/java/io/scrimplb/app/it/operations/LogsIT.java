@@ -8,6 +8,7 @@ import io.scrimplb.app.it.rig.Rig;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.platform.process.state.Backup;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -60,6 +61,50 @@ class LogsIT {
                 .noneMatch(line -> line.contains(" 500 "));
         assertThat(rig.scrimp("logs", admin, "--unrouted", "blog").run().stderr())
                 .anyMatch(line -> line.contains("--unrouted cannot be used with"));
+    }
+
+    @Test
+    void afterARestartTheSummaryShowsWhoCausedTheFailuresAndTheBackupHasNoRequests() throws Exception {
+        Site site = new Site(rig, directory);
+        Site.Balancer first = site.balancer();
+        TestEndpoint failing = rig.closing(TestEndpoint.of((request, in, out) ->
+                out.write("HTTP/1.1 500 Broken\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII))));
+        site.embeddedBackend("blog", failing.port(), "blog.test", port);
+        Waiting.until(
+                "it is served",
+                () -> send(VISITOR, "GET / HTTP/1.1", "blog.test").startsWith("HTTP/1.1 500"));
+        for (int i = 0; i < 20; i++) {
+            send(SCANNER, "GET /search?q=secret HTTP/1.1\r\nUser-Agent: Crawler/1.0", "blog.test");
+        }
+        first.process().term();
+        first.process().awaitExit();
+
+        first.admin().awaitStarted(site.again(first).process());
+        String admin = "--admin-address=127.0.0.1:" + first.admin().port();
+
+        assertThat(rig.scrimp("logs", admin, "blog", "--summary", "--since=1h")
+                        .run()
+                        .stdout())
+                .anyMatch(line -> line.matches("20 +20 .* /search"))
+                .anyMatch(line -> line.matches("20 +20 .* Crawler/1.0"))
+                .anyMatch(line -> line.matches("20 +20 .* " + SCANNER))
+                .noneMatch(line -> line.contains("secret"));
+        assertThat(rig.scrimp("logs", admin, "--since=1h", "--client=" + VISITOR)
+                        .run()
+                        .stdout())
+                .anyMatch(line -> line.contains(" 500 "))
+                .anyMatch(line -> line.contains("has joined"))
+                .noneMatch(line -> line.contains("/search"));
+        assertThat(rig.scrimp("events", admin, "blog").run().stdout()).anyMatch(line -> line.contains("has joined"));
+        Path backup = directory.resolve("backup.zip");
+        assertThat(rig.scrimp("backup", "-c", first.file().toString(), backup.toString())
+                        .run()
+                        .awaitExit())
+                .isZero();
+        assertThat(Backup.read(backup).places())
+                .flatMap(Backup.Place::items)
+                .isNotEmpty()
+                .noneMatch(item -> item.name().contains("requests"));
     }
 
     private String send(String from, String requestLine, String host) throws IOException {

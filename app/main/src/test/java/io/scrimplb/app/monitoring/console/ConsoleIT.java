@@ -256,7 +256,7 @@ class ConsoleIT {
     void aMistypedDomainIsListedAmongTheUnroutedRequests() throws Exception {
         assertThat(cluster.request("blgo", "/")).isEqualTo(404);
 
-        go("/requests?status=unrouted");
+        go("/requests?scope=unrouted");
 
         browser.awaitText("#requests", "blgo.test");
         assertThat(browser.text("#requests tbody")).doesNotContainPattern("\\s200\\s");

@@ -83,7 +83,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     /**
      * Opens the log file and starts the writer thread. If opening fails, the writer logs a warning and retries later.
      */
-    QueuedAccessLog start() {
+    public QueuedAccessLog start() {
         writer.open();
         thread.start();
         return this;
@@ -128,7 +128,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     }
 
     /** Returns a problem if the log cannot currently be written. */
-    List<Problem> problems() {
+    public List<Problem> problems() {
         return writer.problems.get();
     }
 

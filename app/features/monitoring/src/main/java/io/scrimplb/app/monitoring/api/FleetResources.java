@@ -3,19 +3,16 @@ package io.scrimplb.app.monitoring.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.Overview;
-import io.scrimplb.app.platform.admin.Access;
 import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.Json;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,7 +27,6 @@ import java.util.function.BiFunction;
 public final class FleetResources {
     private static final String DAY = "24h";
     private static final int USUAL_ROWS = 25;
-    private static final int USUAL_REQUESTS = 100;
 
     private final FleetView fleet;
     private final Overview overview;
@@ -56,17 +52,15 @@ public final class FleetResources {
                 FleetPart.SEEDS)) {
             resources.add(Readings.resource(part.label(), request -> fleet.read(part, "")));
         }
-        for (FleetPart part : List.of(FleetPart.ROUTES, FleetPart.REQUESTS)) {
-            resources.add(Readings.resource(
-                    part.label(), request -> fleet.read(part, Readings.text(request, "application"))));
-        }
+        resources.add(Readings.resource(
+                "routes", request -> fleet.read(FleetPart.ROUTES, Readings.text(request, "application"))));
         resources.add(Readings.resource(
                 "problems", request -> some(FleetPart.PROBLEMS, fleet.read(FleetPart.PROBLEMS, ""), request)));
         resources.add(Readings.resource("certificates", this::certificates));
         resources.add(Readings.resource("overview", this::overview));
         resources.add(Readings.resource("titles", request -> overview.titles()));
         resources.add(Readings.resource("applications/{name}", this::application));
-        resources.add(Readings.resource("log", this::log));
+
         resources.add(Readings.resource("events", this::events));
         return resources;
     }
@@ -105,44 +99,13 @@ public final class FleetResources {
         return answer.put("count", entries.size());
     }
 
-    private JsonNode log(AdminRequest request) throws RequestRefusedException {
-        String status = Readings.text(request, "status");
-        if (!status.matches("([1-5]xx)?")) {
-            throw new RequestRefusedException(400, "status must be 2xx, 3xx, 4xx or 5xx");
-        }
-        boolean errors = Readings.text(request, "errors").equals("true");
-        boolean unrouted = Readings.text(request, "unrouted").equals("true");
-        if (errors && unrouted) {
-            throw new RequestRefusedException(400, "'errors' and 'unrouted' cannot be combined");
-        }
-        LogQuery query = new LogQuery(
-                Readings.text(request, "application"),
-                errors ? LogQuery.Scope.FAILED : unrouted ? LogQuery.Scope.UNROUTED : LogQuery.Scope.ALL,
-                Readings.number(request, "limit", USUAL_REQUESTS, 1, LogQuery.MAX_LIMIT),
-                Readings.number(request, "within", 0, 0, Integer.MAX_VALUE),
-                status.isEmpty() ? 0 : status.charAt(0) - '0',
-                Readings.text(request, "filter").strip(),
-                request.caller().access() == Access.OPERATE);
-        return fleet.read(FleetPart.LOG, Json.text(query));
-    }
-
-    private static Instant since(AdminRequest request) throws RequestRefusedException {
-        try {
-            return request.parameter("since")
-                    .filter(text -> !text.isEmpty())
-                    .map(Instant::parse)
-                    .filter(Instant.EPOCH::isBefore)
-                    .orElse(Instant.EPOCH);
-        } catch (DateTimeParseException e) {
-            throw new RequestRefusedException(400, "'since' must be a time such as 2026-05-01T12:00:00Z");
-        }
-    }
-
     private JsonNode events(AdminRequest request) throws RequestRefusedException {
         var query = new EventQuery(
-                since(request),
+                Readings.time(request, "since").orElse(Instant.EPOCH),
+                Readings.time(request, "until"),
                 Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
-                Readings.text(request, "object"));
+                Readings.text(request, "object"),
+                Readings.text(request, "application"));
         ObjectNode answer = fleet.read(FleetPart.EVENTS, Json.text(query)).deepCopy();
         offerUndo(answer.path(FleetPart.EVENTS.label()), request.caller());
         return answer;

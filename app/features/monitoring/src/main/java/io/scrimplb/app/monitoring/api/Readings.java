@@ -9,6 +9,9 @@ import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
@@ -22,6 +25,8 @@ final class Readings {
      * cluster message.
      */
     private static final int MAX_TEXT_CHARS = 300;
+
+    private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
 
     private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
 
@@ -81,6 +86,18 @@ final class Readings {
                     name + " must be a number from " + least + (most == Integer.MAX_VALUE ? " on" : " to " + most));
         }
         return (int) number;
+    }
+
+    /** Returns a time parameter. One that is far from the present counts as the earliest or the latest time. */
+    static Optional<Instant> time(AdminRequest request, String name) throws RequestRefusedException {
+        try {
+            return request.parameter(name)
+                    .filter(text -> !text.isEmpty())
+                    .map(Instant::parse)
+                    .map(time -> time.isBefore(Instant.EPOCH) ? Instant.EPOCH : time.isAfter(LATEST) ? LATEST : time);
+        } catch (DateTimeParseException e) {
+            throw new RequestRefusedException(400, "'" + name + "' must be a time such as 2026-05-01T12:00:00Z");
+        }
     }
 
     static HistorySpan span(AdminRequest request, String usual) throws RequestRefusedException {

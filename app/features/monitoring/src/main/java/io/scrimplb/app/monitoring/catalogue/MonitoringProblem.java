@@ -6,7 +6,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.warning;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 
-/** The problems of the access log, of alerts, and of collecting the status. */
+/** The problems of the logs, of alerts, and of collecting the status. */
 public enum MonitoringProblem implements ProblemCode {
     ACCESS_LOG_NOT_WRITTEN(warning(
             "access log",
@@ -14,6 +14,12 @@ public enum MonitoringProblem implements ProblemCode {
             "{file} cannot be written ({error}), so log lines are being lost.",
             "Make sure that the directory exists, has free space and is writable by this user. Then run"
                     + " 'scrimp reload'.")),
+    REQUEST_LOG_NOT_WRITTEN(
+            warning(
+                    "request log",
+                    "{machine} cannot write the request log",
+                    "{directory} cannot be written ({error}), so only the last requests are kept, in memory.",
+                    "Make sure that its disk has free space and is writable by this user, or set 'request-log.keep' to 'off'.")),
     WEBHOOK_REFUSED(warning(
             "webhook",
             "Alerts do not reach {name}",

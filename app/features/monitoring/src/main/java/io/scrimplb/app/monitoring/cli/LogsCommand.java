@@ -1,8 +1,11 @@
 package io.scrimplb.app.monitoring.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.schema.ConfigException;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.RequestEntry;
+import io.scrimplb.app.monitoring.report.RequestSummary;
+import io.scrimplb.app.monitoring.requests.Field;
+import io.scrimplb.app.monitoring.requests.LogQuery;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
 import io.scrimplb.app.platform.cli.CommandSpecs;
@@ -13,19 +16,19 @@ import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
@@ -47,7 +50,19 @@ public final class LogsCommand {
     /** Number of requests remembered to avoid printing duplicates, enough for several responses. */
     private static final int MAX_REMEMBERED = 10 * LogQuery.MAX_LIMIT;
 
-    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
+    /** The number of top values of each field in a summary. */
+    private static final int DEFAULT_VALUES = 10;
+
+    private static final int MAX_VALUES = 100;
+
+    private static final Map<Field, String> NARROWING = new EnumMap<>(Map.of(
+            Field.HOST, "Only requests for this domain",
+            Field.PATH, "Only requests for exactly this path",
+            Field.CLIENT, "Only requests from this address",
+            Field.USER_AGENT, "Only requests with exactly this user agent",
+            Field.REFERRER, "Only requests with exactly this referrer",
+            Field.USER, "Only requests by this logged-in user",
+            Field.STATUS, "Only this status, such as 404 or 4xx"));
 
     /** @param unanswered names of the load balancers whose requests are missing */
     private record Log(List<RequestEntry> log, List<String> unanswered) {}
@@ -57,9 +72,14 @@ public final class LogsCommand {
 
     private final Supplier<Optional<String>> application;
     private final BooleanSupplier follow;
+    private final BooleanSupplier summary;
     private final BooleanSupplier errors;
+    private final BooleanSupplier slow;
     private final BooleanSupplier unrouted;
     private final BooleanSupplier json;
+    private final PeriodOptions period;
+    private final Map<Field, Supplier<Optional<String>>> values = new EnumMap<>(Field.class);
+    private final Supplier<Optional<Integer>> lines;
 
     private final Set<String> seen = new LinkedHashSet<>();
     private String trouble = "";
@@ -68,31 +88,33 @@ public final class LogsCommand {
         this.context = context;
         this.spec = CommandSpecs.create(
                 "logs",
-                "Shows recent requests from all load balancers.",
+                "Shows the requests of the last week, from all load balancers.",
                 "",
                 "Example:  scrimp logs blog -f",
-                "          scrimp logs --errors",
-                "",
-                "No configuration is needed. Requests are kept in memory only, and are sampled",
-                "for busy applications. To write every request to a file, set access-log.");
+                "          scrimp logs blog --summary --since \"yesterday 13:00\" --until 15:00");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         this.application = CommandSpecs.optionalArgument(spec, "APP", "Shows only requests to this application");
         this.follow = CommandSpecs.flag(spec, "Keeps printing new requests until you press Ctrl-C", "-f", "--follow");
-        this.errors = CommandSpecs.flag(
-                spec, "Shows only requests that got a status of 500 or more, or no complete response", "--errors");
-        this.unrouted = CommandSpecs.flag(
+        this.summary = CommandSpecs.flag(
                 spec,
-                "Shows only requests for unknown hosts or paths, and malformed requests. --errors leaves these out, because most come from scanners",
-                "--unrouted");
-        this.json = CommandSpecs.flag(spec, "Prints one JSON object for each request", "--json");
-        Supplier<Optional<Integer>> lines = CommandSpecs.option(
+                "Shows totals over time, and the top paths, clients and user agents. Default period: 1h",
+                "--summary");
+        this.period = new PeriodOptions(spec);
+        this.errors = CommandSpecs.flag(spec, "Only requests that got a 5xx or no whole response", "--errors");
+        this.slow = CommandSpecs.flag(spec, "Only requests that took unusually long", "--slow");
+        this.unrouted = CommandSpecs.flag(
+                spec, "Only unknown domains or paths, and malformed requests, which --errors leaves out", "--unrouted");
+        NARROWING.forEach((field, description) ->
+                values.put(field, CommandSpecs.option(spec, "TEXT", description, "--" + field.label())));
+        this.json = CommandSpecs.flag(spec, "Prints JSON, with one line for each request", "--json");
+        this.lines = CommandSpecs.option(
                 spec,
                 "N",
-                "How many past requests to show, 0 to " + LogQuery.MAX_LIMIT + ". Default: " + DEFAULT_LINES,
+                "How many requests, up to " + LogQuery.MAX_LIMIT + ". Default: " + DEFAULT_LINES,
                 LogsCommand::lines,
                 "-n",
                 "--lines");
-        CommandSpecs.setAction(spec, () -> show(flags, lines.get().orElse(DEFAULT_LINES)));
+        CommandSpecs.setAction(spec, () -> show(flags));
     }
 
     private static int lines(String text) {
@@ -106,60 +128,135 @@ public final class LogsCommand {
         return spec;
     }
 
-    private int show(ConfigFlags flags, int wanted) throws ConfigException, InterruptedException {
+    private int show(ConfigFlags flags) throws ConfigException, InterruptedException {
         if (unrouted.getAsBoolean()
                 && (errors.getAsBoolean() || application.get().isPresent())) {
             throw new ParameterException(
                     spec.commandLine(), "--unrouted cannot be used with --errors or with an application");
         }
+        CommandSpecs.refuseTogether(spec, "--slow", "--errors", "--unrouted");
+        CommandSpecs.refuseTogether(spec, "--follow", "--summary", "--until");
+        String query = query();
         ProcessApi process = context.loadBalancer(flags);
-        application.get().ifPresent(process::application);
-        long answered = System.nanoTime();
-        List<RequestEntry> past = fetchNew(process, 0);
-        print(past.subList(Math.max(0, past.size() - wanted), past.size()));
-        if (past.isEmpty() && !follow.getAsBoolean()) {
-            context.printHint(
-                    errors.getAsBoolean()
-                            ? "No request has failed."
-                            : (unrouted.getAsBoolean() ? "No unrouted requests" : "No requests")
-                                    + " yet. Use -f to wait for new requests.");
+        if (summary.getAsBoolean()) {
+            showSummary(process, query);
+        } else {
+            long asked = System.nanoTime();
+            showPast(process, query);
+            follow(process, query, asked);
+        }
+        return ExitCode.OK;
+    }
+
+    private String query() {
+        StringBuilder query = new StringBuilder("?errors=" + errors.getAsBoolean() + "&slow=" + slow.getAsBoolean()
+                + "&unrouted=" + unrouted.getAsBoolean() + period.parameters());
+        application.get().ifPresent(name -> query.append("&application=").append(ProcessApi.encoded(name)));
+        values.forEach((field, value) -> value.get()
+                .ifPresent(text ->
+                        query.append('&').append(field.label()).append('=').append(ProcessApi.encoded(text))));
+        return query.toString();
+    }
+
+    /** An application that was removed still has its past, so only a name without any requests may be a mistake. */
+    private void checkApplication(ProcessApi process) {
+        application.get().ifPresent(name -> {
+            String any = LOG + "?limit=1&application=" + ProcessApi.encoded(name);
+            if (process.get(any, Log.class).log().isEmpty()) {
+                var unused = process.application(name);
+            }
+        });
+    }
+
+    private void showSummary(ProcessApi process, String query) {
+        int limit = Math.max(1, Math.min(MAX_VALUES, lines.get().orElse(DEFAULT_VALUES)));
+        JsonNode answer = process.get(LOG + "/summary" + query + "&limit=" + limit);
+        RequestSummary sums = ProcessApi.bind(answer, RequestSummary.class);
+        EventsCommand.Answer events = ProcessApi.bind(answer, EventsCommand.Answer.class);
+        if (sums.totals().requests() == 0) {
+            checkApplication(process);
+        }
+        if (json.getAsBoolean()) {
+            context.out().println(Json.text(answer));
+        } else {
+            SummaryText.lines(sums, events.parsed()).forEach(context.out()::println);
+        }
+        context.out().flush();
+        warnOfMissing(events.unanswered());
+        sums.begins()
+                .filter(sums.since()::isBefore)
+                .ifPresent(time -> context.printHint("The request log begins at " + PeriodOptions.text(time) + "."));
+        if (sums.estimated()) {
+            context.printHint("There were too many requests to keep all, so the top lists are estimates.");
+        }
+    }
+
+    private void showPast(ProcessApi process, String query) {
+        int wanted = lines.get().orElse(DEFAULT_LINES);
+        // Following must know all recent requests, or it would take those that were not printed for new ones.
+        int limit = follow.getAsBoolean() ? LogQuery.MAX_LIMIT : Math.min(LogQuery.MAX_LIMIT, wanted + 1);
+        List<RequestEntry> past = fetchNew(process, query + "&limit=" + limit);
+        if (past.isEmpty()) {
+            checkApplication(process);
+        }
+        List<RequestEntry> shown = past.subList(Math.max(0, past.size() - wanted), past.size());
+        if (period.isGiven() && !json.getAsBoolean()) {
+            printWithEvents(
+                    shown,
+                    EventsCommand.fetch(process, application.get(), period.parameters())
+                            .parsed());
+        } else {
+            print(shown);
+        }
+        if (follow.getAsBoolean()) {
+            return;
+        }
+        if (past.isEmpty()) {
+            context.printHint(nothingFound());
+        } else if (period.isGiven() && (past.size() > wanted || wanted == LogQuery.MAX_LIMIT)) {
+            context.printHint("These are the last " + shown.size() + " requests of the period. --summary covers all.");
         }
         if (errors.getAsBoolean()) {
             context.printHint("Requests for unknown hosts are not shown. To see them, run 'scrimp logs --unrouted'.");
         }
+    }
+
+    private String nothingFound() {
+        if (period.isGiven()
+                || slow.getAsBoolean()
+                || values.values().stream().anyMatch(value -> value.get().isPresent())) {
+            return "No request matches.";
+        }
+        return errors.getAsBoolean()
+                ? "No request has failed."
+                : (unrouted.getAsBoolean() ? "No unrouted requests" : "No requests")
+                        + " yet. Use -f to wait for new requests.";
+    }
+
+    private void follow(ProcessApi process, String query, long firstNanos) throws InterruptedException {
+        long answered = firstNanos;
         // Keep polling until writing to stdout fails, which happens when the output is piped to a program that has
         // exited.
         while (follow.getAsBoolean() && !context.out().checkError()) {
             Thread.sleep(PAUSE.toMillis());
             long asked = System.nanoTime();
             try {
-                print(fetchNew(process, TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS));
+                long within = TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS;
+                print(fetchNew(process, query + "&limit=" + LogQuery.MAX_LIMIT + "&within=" + within));
                 answered = asked;
             } catch (CommandFailure failed) {
                 warn(failed.getMessage() + "; retrying");
             }
         }
-        return ExitCode.OK;
     }
 
     /** Fetches the requests that have not been seen before, oldest first. */
-    private List<RequestEntry> fetchNew(ProcessApi process, long withinSeconds) {
-        Log answer = process.get(
-                LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
-                        + "&unrouted=" + unrouted.getAsBoolean() + "&application="
-                        + ProcessApi.encoded(application.get().orElse("")),
-                Log.class);
-        List<String> unanswered = answer.unanswered();
-        warn(
-                unanswered.isEmpty()
-                        ? ""
-                        : "requests handled by " + String.join(", ", unanswered)
-                                + " are missing; check that every load balancer is responding and runs the same version");
+    private List<RequestEntry> fetchNew(ProcessApi process, String query) {
+        Log answer = process.get(LOG + query, Log.class);
+        warnOfMissing(answer.unanswered());
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
-            // Skip requests that were already printed. The key includes the time, because a load balancer reuses serial
-            // numbers after a restart.
-            if (seen.add(request.loadBalancer() + " " + request.serial() + " " + request.time())) {
+            if (seen.add(request.loadBalancer() + " " + request.serial())) {
                 fresh.add(request);
             }
         }
@@ -168,6 +265,16 @@ public final class LogsCommand {
         }
         Collections.reverse(fresh);
         return fresh;
+    }
+
+    private void warnOfMissing(List<String> unanswered) {
+        warn(unanswered.isEmpty() ? "" : missing("requests handled", unanswered));
+    }
+
+    /** @param what such as {@code requests handled} */
+    static String missing(String what, List<String> loadBalancers) {
+        return what + " by " + String.join(", ", loadBalancers)
+                + " are missing; check that every load balancer is responding and runs the same version";
     }
 
     /** Prints a warning unless it repeats the previous warning. */
@@ -185,19 +292,29 @@ public final class LogsCommand {
         context.out().flush();
     }
 
+    private void printWithEvents(List<RequestEntry> requests, List<EventsCommand.Event> events) {
+        Stream.concat(
+                        events.stream().map(event -> Map.entry(event.time(), event.line())),
+                        requests.stream().map(request -> Map.entry(Instant.parse(request.time()), line(request))))
+                .sorted(Map.Entry.comparingByKey())
+                .forEach(entry -> context.out().println(entry.getValue()));
+        context.out().flush();
+    }
+
     /** Formats a request as a human-readable line in the local time zone. */
     static String line(RequestEntry request) {
-        long omitted = Objects.requireNonNullElse(request.omitted(), 0L);
-        return "%s  %-12s %3s %6s  %s%s %s%s%s"
+
+        return "%s  %-12s %3s %6s  %s%s%s %s%s%s"
                 .formatted(
-                        TIME.format(Instant.parse(request.time()).atZone(ZoneId.systemDefault())),
+                        PeriodOptions.text(Instant.parse(request.time())),
                         Objects.requireNonNullElse(request.application(), "-"),
                         request.status() == 0 ? "-" : request.status(),
                         FigureText.time(request.durationSeconds()),
                         request.client() == null ? "" : "%-15s  ".formatted(request.client()),
+                        request.user() == null ? "" : request.user() + "  ",
                         request.method(),
                         request.url(),
                         request.error() == null ? "" : "  " + request.error(),
-                        omitted > 0 ? "  (" + omitted + " earlier requests were not recorded)" : "");
+                        request.omitted() > 0 ? "  (and " + request.omitted() + " that were only counted)" : "");
     }
 }

@@ -62,6 +62,7 @@ public final class ConsoleFiles {
             script("machines.js"),
             script("remote-command.js"),
             script("requests.js"),
+            script("request-summary.js"),
             script("events.js"),
             script("lists.js"),
             script("tokens.js"),

@@ -188,7 +188,7 @@ public final class EventLog {
     synchronized ArrayNode since(EventQuery wanted) {
         var unused = now();
         List<Entry> found = withFormerTitles().stream()
-                .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.target()))
+                .filter(entry -> wanted.includes(entry.time) && wanted.isAbout(entry.event.target()))
                 .toList();
         return Entries.write(
                 found.stream().skip(Math.max(0, found.size() - wanted.limit())).map(Entry::toListed));

@@ -33,7 +33,7 @@ final class EventMerge {
      * would see only the duplicate and mistake it for a new event.
      */
     static EventQuery widened(EventQuery query) {
-        return new EventQuery(query.since().minus(SAME), query.limit(), query.object());
+        return query.withSince(query.since().minus(SAME));
     }
 
     /**
@@ -61,7 +61,7 @@ final class EventMerge {
             }
         }
 
-        merged.removeIf(entry -> !entry.event.time().isAfter(wanted.since()));
+        merged.removeIf(entry -> !wanted.includes(entry.event.time()));
         return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
     }
 

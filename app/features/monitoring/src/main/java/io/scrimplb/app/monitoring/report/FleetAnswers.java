@@ -64,7 +64,7 @@ record FleetAnswers(Map<String, ArrayNode> byName, List<Member> silent) {
         return Json.array().addAll(merged.values());
     }
 
-    /** Merges the request lists, newest first, up to {@code limit} entries. */
+    /** Merges the request lists, beginning with the request that ended last, up to {@code limit} entries. */
     ArrayNode mergeNewest(int limit) {
         List<ObjectNode> all = new ArrayList<>();
         byName.forEach((name, entries) -> entries.forEach(entry -> {
@@ -73,7 +73,7 @@ record FleetAnswers(Map<String, ArrayNode> byName, List<Member> silent) {
             }
         }));
         all.sort(Comparator.comparing(
-                        (ObjectNode request) -> request.path("time").asText())
+                        (ObjectNode request) -> request.path("ended").asText())
                 .reversed());
         return Json.array().addAll(all.stream().limit(limit).toList());
     }

@@ -17,10 +17,12 @@ public enum FleetPart {
     PROBLEMS,
     /** Recent events. The argument is an {@link EventQuery}. */
     EVENTS,
-    /** Recent requests that failed or were slow. */
+    /** The requests that failed or were slow. The argument is a {@code LogQuery}, as for the next two parts. */
     REQUESTS,
-    /** Recent requests with their client addresses. The argument is a {@code LogQuery}. */
+    /** Single requests. */
     LOG,
+    /** The requests of a period, added up. */
+    SUMMARY,
     /** The traffic history. The argument is a {@link HistoryQuery}. */
     HISTORY,
     /**
@@ -37,6 +39,11 @@ public enum FleetPart {
     MACHINES;
 
     private final String label = KebabCase.of(this);
+
+    /** Returns whether the answer comes from the request log on disk, which may be slow. */
+    boolean readsDisk() {
+        return this == REQUESTS || this == LOG || this == SUMMARY;
+    }
 
     /** Returns this constant's name as written in peer messages and JSON responses. */
     public String label() {

@@ -3,9 +3,9 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
+import io.scrimplb.app.monitoring.requests.LogQuery;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -50,10 +50,18 @@ final class FleetQueries {
     private final EventLog events;
     private final TrafficHistory history;
     private final UsageReports usage;
+    private final RequestReports requests;
     private final Peers peers;
     private final BooleanSupplier sendsAlerts;
 
-    FleetQueries(LocalReport local, EventLog events, TrafficHistory history, Peers peers, BooleanSupplier sendsAlerts) {
+    FleetQueries(
+            LocalReport local,
+            EventLog events,
+            TrafficHistory history,
+            RequestReports requests,
+            Peers peers,
+            BooleanSupplier sendsAlerts) {
+        this.requests = requests;
         this.local = local;
         this.events = events;
         this.history = history;
@@ -93,8 +101,8 @@ final class FleetQueries {
             case MACHINES -> listInStatus(status -> Stream.of(status.host()));
             case ROUTES -> distinct(() -> local.routes(argument));
             case CERTIFICATES -> distinct(local::certificates);
-            case REQUESTS -> newest(() -> local.requests(argument), LocalReport.MAX_REQUESTS);
-            case LOG -> log(Json.read(argument, LogQuery.class));
+            case REQUESTS, LOG -> log(Json.read(argument, LogQuery.class));
+            case SUMMARY -> summary(Json.read(argument, LogQuery.class));
             case EVENTS -> events(Json.read(argument, EventQuery.class));
             case HISTORY -> history(Json.read(argument, HistoryQuery.class));
             case OVERVIEW -> overview(Json.read(argument, OverviewQuery.class));
@@ -116,12 +124,15 @@ final class FleetQueries {
         return new Query(() -> Entries.write(entries.get()), FleetAnswers::mergeDistinct);
     }
 
-    private static Query newest(Supplier<Stream<RequestEntry>> requests, int limit) {
-        return new Query(() -> Entries.write(requests.get()), answers -> answers.mergeNewest(limit));
+    private Query log(LogQuery wanted) {
+        return new Query(() -> requests.list(wanted), answers -> answers.mergeNewest(wanted.limit()));
     }
 
-    private Query log(LogQuery wanted) {
-        return newest(() -> local.log(wanted), wanted.limit());
+    private Query summary(LogQuery wanted) {
+        return new Query(
+                () -> requests.summarize(wanted),
+                answers -> Entries.write(
+                        Stream.of(RequestReports.merge(wanted, answers.byName().values()))));
     }
 
     private Query events(EventQuery wanted) {

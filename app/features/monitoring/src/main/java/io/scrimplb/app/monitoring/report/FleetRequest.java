@@ -37,13 +37,20 @@ record FleetRequest(FleetPart part, String argument) {
 
     private static final ObjectReader JSON = Json.reader(JsonLimits.tokens(MAX_TREE_BYTES / JsonLimits.TOKEN_BYTES));
 
-    static final Question<FleetRequest, ArrayNode> QUESTION = new Question<>(
-                    "fleet",
-                    Codec.of(FleetRequest.class),
-                    new Codec<>(FleetRequest::compress, FleetRequest::decompress))
-            .withResendInterval(RESEND_INTERVAL)
-            .withMaxChars(MAX_CHARS)
-            .withMaxInProgress(MAX_QUEUED_REQUESTS);
+    static final Question<FleetRequest, ArrayNode> QUESTION = question("fleet");
+
+    /** Asks for the parts that {@linkplain FleetPart#readsDisk read the disk}, so that they delay no other answer. */
+    static final Question<FleetRequest, ArrayNode> DISK_QUESTION = question("request-log");
+
+    private static Question<FleetRequest, ArrayNode> question(String name) {
+        return new Question<>(
+                        name,
+                        Codec.of(FleetRequest.class),
+                        new Codec<>(FleetRequest::compress, FleetRequest::decompress))
+                .withResendInterval(RESEND_INTERVAL)
+                .withMaxChars(MAX_CHARS)
+                .withMaxInProgress(MAX_QUEUED_REQUESTS);
+    }
 
     private static String compress(ArrayNode entries) {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();

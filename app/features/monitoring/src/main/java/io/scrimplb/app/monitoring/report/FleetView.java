@@ -16,19 +16,26 @@ import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Provides the state of the whole cluster by merging the responses of all load balancers. A query takes less than a
- * second, and its result lists any load balancers that did not respond. Results are cached for half a second.
+ * second unless a disk is slow, and its result lists any load balancers that did not respond. Results are cached for half a second.
  * {@link FleetQueries} defines the content of each part. Thread-safe.
  */
 public final class FleetView implements Feature {
@@ -38,12 +45,17 @@ public final class FleetView implements Feature {
     /** Replaces a shorter limit when no person is waiting. */
     private static final Duration BACKGROUND_LIMIT = Duration.ofSeconds(3);
 
+    /** Replaces a shorter limit when the request log is read, which may take 100 MB from a slow disk. */
+    private static final Duration DISK_LIMIT = Duration.ofSeconds(8);
+
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Maximum number of cached queries. */
     private static final int MAX_CACHED = 64;
 
     /** Stands for the member ID of this load balancer, which has none until it has joined. */
     private static final String SELF = "";
+
+    private static final Logger log = LoggerFactory.getLogger(FleetView.class);
 
     /** Tells when the load balancers were asked, and which of them responded. */
     private record Coverage(Instant at, Set<String> answered, List<String> unanswered) {}
@@ -62,6 +74,11 @@ public final class FleetView implements Feature {
     private final Peers peers;
     private final Duration limit;
     private final Worker worker = Worker.named("fleet");
+
+    /** Reads the request log for one query at a time, which limits the memory that queries take. */
+    private final Worker reader = Worker.named("request-log-read");
+
+    private final RequestReports requests;
     private final FleetQueries queries;
     private final EventLog events;
     /** Ordered by the time of the last use. */
@@ -69,8 +86,13 @@ public final class FleetView implements Feature {
 
     /** @param sendsAlerts see {@link ProblemReport#sendsAlerts} */
     public FleetView(
-            LocalReport local, EventLog events, TrafficHistory history, Peers peers, BooleanSupplier sendsAlerts) {
-        this(local, events, history, peers, LIMIT, sendsAlerts);
+            LocalReport local,
+            EventLog events,
+            TrafficHistory history,
+            RequestReports requests,
+            Peers peers,
+            BooleanSupplier sendsAlerts) {
+        this(local, events, history, requests, peers, LIMIT, sendsAlerts);
     }
 
     /**
@@ -80,12 +102,14 @@ public final class FleetView implements Feature {
             LocalReport local,
             EventLog events,
             TrafficHistory history,
+            RequestReports requests,
             Peers peers,
             Duration limit,
             BooleanSupplier sendsAlerts) {
         this.local = local;
         this.events = events;
-        this.queries = new FleetQueries(local, events, history, peers, sendsAlerts);
+        this.requests = requests;
+        this.queries = new FleetQueries(local, events, history, requests, peers, sendsAlerts);
         this.peers = peers;
         this.limit = limit;
     }
@@ -93,6 +117,7 @@ public final class FleetView implements Feature {
     @Override
     public void open(FeatureContext context) {
         peers.answer(FleetRequest.QUESTION, worker, (from, request) -> queries.answer(request));
+        peers.answer(FleetRequest.DISK_QUESTION, reader, (from, request) -> queries.answer(request));
     }
 
     /**
@@ -103,15 +128,40 @@ public final class FleetView implements Feature {
         // Run the timeout on a separate thread, because the main worker may be busy computing a response for another
         // load balancer.
         try (Worker timers = Worker.named("fleet-ask")) {
-            var remote = peers.ask(FleetRequest.QUESTION, alivePeers(), request, limit, timers);
+            boolean readsDisk = request.part().readsDisk();
+            Duration wait = readsDisk ? Collections.max(List.of(limit, DISK_LIMIT)) : limit;
+            var remote = peers.ask(
+                    readsDisk ? FleetRequest.DISK_QUESTION : FleetRequest.QUESTION,
+                    alivePeers(),
+                    request,
+                    wait,
+                    timers);
             Map<String, ArrayNode> answers = new HashMap<>();
             try {
-                answers.put(SELF, queries.answer(request));
+                if (readsDisk) {
+                    readOwnDisk(request, wait, timers).ifPresent(entries -> answers.put(SELF, entries));
+                } else {
+                    answers.put(SELF, queries.answer(request));
+                }
                 answers.putAll(remote.join());
             } finally {
                 remote.cancel(false);
             }
             return answers;
+        }
+    }
+
+    /** Returns empty if the disk fails or does not answer in time, so that this load balancer is reported as missing. */
+    private Optional<ArrayNode> readOwnDisk(FleetRequest request, Duration wait, Worker timers) {
+        CompletableFuture<ArrayNode> answer = reader.submit(() -> queries.answer(request));
+        var unused = timers.afterTimeout(wait, () -> answer.cancel(false));
+        try {
+            return Optional.of(answer.join());
+        } catch (CancellationException | CompletionException e) {
+            log.warn(
+                    "the request log cannot be read: {}",
+                    e.getCause() == null ? "the disk is too slow" : e.getCause().toString());
+            return Optional.empty();
         }
     }
 
@@ -202,7 +252,12 @@ public final class FleetView implements Feature {
         Map<String, String> names = names(members);
         // Put the local response first, so that its text values take precedence when the responses are merged.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
-        byName.put(names.getOrDefault(SELF, "this"), answers.get(SELF));
+        List<String> unanswered = new ArrayList<>();
+        if (answers.containsKey(SELF)) {
+            byName.put(names.getOrDefault(SELF, "this"), answers.get(SELF));
+        } else {
+            unanswered.add(names.getOrDefault(SELF, "this"));
+        }
         Map<String, ArrayNode> others = new TreeMap<>();
         answers.forEach((id, entries) -> {
             if (!id.equals(SELF)) {
@@ -210,10 +265,12 @@ public final class FleetView implements Feature {
             }
         });
         byName.putAll(others);
-        List<String> unanswered = silent.stream()
-                .map(member -> names.getOrDefault(member.id(), member.name()))
-                .sorted()
-                .toList();
+        silent.forEach(member -> unanswered.add(names.getOrDefault(member.id(), member.name())));
+        if (request.part().readsDisk() || request.part() == FleetPart.EVENTS) {
+            // A load balancer that has left serves nobody now, but its past is missing.
+            unanswered.addAll(requests.away());
+        }
+        Collections.sort(unanswered);
         ObjectNode merged = Json.tree(new Coverage(now, byName.keySet(), unanswered));
         merged.set(request.part().label(), queries.merge(request, new FleetAnswers(byName, silent)));
         return merged;
@@ -234,5 +291,6 @@ public final class FleetView implements Feature {
     @Override
     public void close() {
         worker.close();
+        reader.close();
     }
 }

@@ -4,9 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
-import io.scrimplb.app.monitoring.accesslog.RequestSampler;
-import io.scrimplb.app.monitoring.accesslog.SampledRequest;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Version;
@@ -15,7 +12,6 @@ import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.routing.planner.EndpointLabels;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -26,16 +22,10 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
-import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.telemetry.ResourceUse;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,14 +43,6 @@ public final class LocalReport {
     private static final double MILLIS_PER_SECOND = 1e3;
     /** Maximum number of domains per application in the application list, because some applications have thousands. */
     static final int MAX_DOMAINS = 20;
-
-    /** Maximum number of requests in a response. */
-    static final int MAX_REQUESTS = 200;
-
-    private static final double NANOS_PER_SECOND = 1e9;
-
-    private static final DateTimeFormatter MILLIS =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
     /** Above this number of applications the status is cached, because building it takes milliseconds. */
     private static final int MANY_APPLICATIONS = 500;
@@ -106,7 +88,7 @@ public final class LocalReport {
     private final TrafficCounters traffic;
     private final Supplier<Map<String, Reason>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
-    private final RequestSampler sampler;
+
     private final LongSupplier nanoTime;
     private final HostReport host = new HostReport();
 
@@ -120,13 +102,12 @@ public final class LocalReport {
             TrafficCounters traffic,
             Supplier<Map<String, Reason>> reasons,
             Supplier<Optional<SeedStatus>> seeds,
-            RequestSampler sampler,
             LongSupplier nanoTime) {
         this.status = status;
         this.traffic = traffic;
         this.reasons = reasons;
         this.seeds = seeds;
-        this.sampler = sampler;
+
         this.nanoTime = nanoTime;
     }
 
@@ -267,73 +248,5 @@ public final class LocalReport {
     Stream<CertificateEntry> certificates() {
         return recentStatus().certificates().stream()
                 .map(certificate -> CertificateEntry.of(certificate, certificate.fault()));
-    }
-
-    /** @param only name of an application; empty for all */
-    Stream<RequestEntry> requests(String only) {
-        List<SampledRequest> requests = sampler.latest(only);
-        Map<String, EndpointStatus> endpoints = endpointsOf(requests);
-        return requests.stream().limit(MAX_REQUESTS).map(request -> entry(request, endpoints, null));
-    }
-
-    Stream<RequestEntry> log(LogQuery query) {
-        List<SampledRequest> requests = sampler.log(query);
-        Map<String, EndpointStatus> endpoints = endpointsOf(requests);
-        return requests.stream()
-                .filter(request -> query.matches(request, label(request, endpoints)))
-                .limit(query.limit())
-                .map(request -> entry(request, endpoints, query));
-    }
-
-    /**
-     * Returns the endpoints of all applications that appear in {@code requests}. Keys have the form {@code "application
-     * address"}.
-     */
-    private Map<String, EndpointStatus> endpointsOf(List<SampledRequest> requests) {
-        Set<@Nullable String> names = new HashSet<>();
-        requests.forEach(request -> names.add(request.application()));
-        Map<String, EndpointStatus> endpoints = new HashMap<>();
-        for (ApplicationStatus application : recentStatus().applications()) {
-            if (names.contains(application.name())) {
-                application
-                        .endpoints()
-                        .forEach(endpoint -> endpoints.put(application.name() + ' ' + endpoint.address(), endpoint));
-            }
-        }
-        return endpoints;
-    }
-
-    private static @Nullable String label(SampledRequest request, Map<String, EndpointStatus> endpoints) {
-        InetSocketAddress address = request.endpoint();
-        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpointText());
-        return endpoint != null ? endpoint.label() : address == null ? null : EndpointLabels.ofUnknown(address);
-    }
-
-    /**
-     * Converts a sampled request to its API form.
-     *
-     * @param log the {@code /api/v1/log} query, or null to omit the log position and client address
-     */
-    private static RequestEntry entry(
-            SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {
-        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpointText());
-        InetAddress client = log != null && log.clients() ? request.client() : null;
-        return new RequestEntry(
-                MILLIS.format(request.time()),
-                request.application(),
-                request.method(),
-                request.url(),
-                request.status(),
-                TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND),
-                request.endpointText(),
-                label(request, endpoints),
-                endpoint == null ? null : endpoint.member(),
-                request.error(),
-                request.requestId(),
-                request.slow(),
-                log == null ? null : request.place().serial(),
-                log == null ? null : request.place().omitted(),
-                client == null ? null : IpLiteral.toText(client),
-                "");
     }
 }

@@ -2,20 +2,21 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.scrimplb.app.monitoring.accesslog.SampledRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SampledRequest} as the API lists it. Only {@code /api/v1/log} includes {@code serial}, {@code omitted} and
- * {@code client}.
+ * A {@link SampledRequest} as the API lists it. Only operators get {@code client} and {@code user}.
  *
- * @param time always includes milliseconds, so that timestamps can be sorted as strings
+ * @param time when it began; always includes milliseconds, so that timestamps can be sorted as strings
+ * @param ended when it ended, in the same format
  * @param status 0 if there was no response
  * @param label the endpoint's display name
+ * @param omitted the number of further requests that this one stands for
  * @param loadBalancer the load balancer that handled the request; empty before the entries are merged
  */
 public record RequestEntry(
         String time,
+        String ended,
         @Nullable String application,
         String method,
         String url,
@@ -27,7 +28,10 @@ public record RequestEntry(
         @Nullable String error,
         @Nullable String requestId,
         boolean slow,
-        @Nullable Long serial,
-        @Nullable Long omitted,
+        long serial,
+        long omitted,
         @Nullable String client,
+        @Nullable String user,
+        @Nullable String userAgent,
+        @Nullable String referrer,
         @JsonInclude(Include.NON_DEFAULT) String loadBalancer) {}

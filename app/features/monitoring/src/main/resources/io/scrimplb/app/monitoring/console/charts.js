@@ -101,6 +101,8 @@ function ceiling(value) {
  * @property {string} caption
  * @property {(value: number) => string} format
  * @property {number} least the axis goes at least to this value
+ * @property {string} [end] the last tick of the time axis
+ * @property {(bar: number) => void} [onOpen] is called for a click on a bar, and for Enter
  */
 
 /**
@@ -108,18 +110,20 @@ function ceiling(value) {
  *
  * @param {ChartProps} props
  */
-function Chart({ bars, caption, format, least }) {
+export function Chart({ bars, caption, format, least, end = 'now', onOpen }) {
   const [chosen, choose] = useState(/** @type {number | null} */ (null));
   const top = ceiling(Math.max(least, ...bars.map(bar => bar.value ?? 0)));
   /** @param {KeyboardEvent} event */
   function move(event) {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (step) choose(Math.min(bars.length - 1, Math.max(0, (chosen ?? bars.length) + step)));
+    if (event.key === 'Enter' && bars[chosen ?? -1]) onOpen?.(chosen ?? 0);
   }
   const columns = bars.map(({ value, failed, marked }, i) => {
     const all = value ?? 0;
     return html`
-      <div class="${i === chosen ? 'chosen' : ''} ${marked ? 'marked' : ''}" onMouseEnter=${() => choose(i)}>
+      <div class="${i === chosen ? 'chosen' : ''} ${marked ? 'marked' : ''}" onMouseEnter=${() => choose(i)}
+        onClick=${() => onOpen?.(i)}>
         ${all > 0 && html`<i style=${{ height: `${(100 * all) / top}%` }} />`}
         ${failed ? html`<b style=${{ height: `${(100 * Math.min(failed, all)) / top}%` }} />` : null}
       </div>`;
@@ -127,13 +131,14 @@ function Chart({ bars, caption, format, least }) {
   const ticks = [0, 1, 2].map(third => html`<span>${bars[Math.floor((third * bars.length) / 3)].tick}</span>`);
   const leave = () => choose(null);
   return html`
-    <figure class="chart" tabindex="0" onKeyDown=${move} onMouseLeave=${leave} onBlur=${leave}>
+    <figure class="chart ${end === 'now' ? 'live' : ''}" tabindex="0" onKeyDown=${move} onMouseLeave=${leave}
+      onBlur=${leave}>
       <figcaption aria-live="polite">${bars[chosen ?? -1]?.text ?? caption}</figcaption>
       <div class="values" aria-hidden="true">
         <span>${format(top)}</span><span>${format(top / 2)}</span><span>0</span>
       </div>
       <div class="bars" aria-hidden="true">${columns}</div>
-      <div class="ticks" aria-hidden="true">${ticks}<span>now</span></div>
+      <div class="ticks" aria-hidden="true">${ticks}<span>${end}</span></div>
     </figure>`;
 }
 
@@ -187,7 +192,7 @@ function barLength(history) {
 const failed = errors => (errors && errors >= 0.5 ? `, ${count(errors)} failed` : '');
 
 /** @type {Record<MeasureKey, Measure>} */
-const MEASURES = {
+export const MEASURES = {
   requests: {
     name: 'Requests',
     format: count,

@@ -156,7 +156,7 @@ export function sentence({ event, labels }) {
 const alone = event => ({ event, labels: [event.label], effects: [] });
 
 /** @param {{ lines: Line[], none: string }} props */
-function Lines({ lines, none }) {
+export function Lines({ lines, none }) {
   const canChange = useCanChange();
   if (!lines.length) return html`<p class="none">${none}</p>`;
   return html`

@@ -228,18 +228,19 @@ const BAN_DURATIONS = [
   ['', 'until I lift it'],
 ];
 
-function ban() {
+/** @param {string} [addresses] what the form starts with */
+export function banClients(addresses = '') {
   ask({
     title: 'Ban clients',
     text: 'Banned clients are blocked from all applications on all load balancers. Do not ban your own address.',
-    initial: { addresses: '', time: '24h' },
+    initial: { addresses, time: '24h' },
     fields: field => html`
       <${Field} label="Addresses or networks" placeholder="203.0.113.7, 198.51.100.0/24" required
         ...${field('addresses')} />
       <${Select} label="Duration" options=${BAN_DURATIONS} ...${field('time')} />`,
     action: 'Ban',
     danger: true,
-    act: ({ addresses, time }) => changeBans('bans', { addresses: words(addresses), ...(time && { for: time }) }),
+    act: form => changeBans('bans', { addresses: words(form.addresses), ...(form.time && { for: form.time }) }),
   });
 }
 
@@ -272,7 +273,7 @@ export function BansPage({ route }) {
   const canChange = useCanChange();
   const tools = html`
     <${Filter} label="Find an address" value=${filter} />
-    ${canChange && html`<button type="button" class="main" onClick=${ban}>Ban clients…</button>`}`;
+    ${canChange && html`<button type="button" class="main" onClick=${() => banClients()}>Ban clients…</button>`}`;
   return html`
     <${Page} title="Bans" lead="Clients that are blocked from all applications." tools=${tools}>
       <${List} id="bans" resource=${resource} more=${moreBans}

@@ -1,13 +1,16 @@
-// The last requests, and why a request goes where it goes.
+// The requests of the last week, and why a request goes where it goes.
 import { read, withQuery } from './api.js';
 import { capital, causeInWords, count, date, day, duration, exactClock, percent, readable } from './format.js';
+import { FIELD_NAMES, FIELDS, Missing, PeriodEvents, Summary, valueInWords } from './request-summary.js';
 import { filterInWords } from './setting-words.js';
 import { titleOf } from './titles.js';
 import {
   applicationLink,
+  Card,
   Field,
   Filter,
   html,
+  linkWith,
   openDialog,
   Page,
   Pending,
@@ -26,7 +29,7 @@ import {
 /** @import { Resource, RouteProps } from './ui.js' */
 
 /** @typedef {[name: string, text: View]} Pair */
-/** @typedef {{ application?: string, filter?: string, status?: string, unrouted?: boolean }} LogQuery */
+/** @typedef {import('./api.js').Query} Query */
 
 /** @type {[value: string, text: string][]} */
 const STATUSES = [
@@ -36,7 +39,23 @@ const STATUSES = [
   ['4xx', '4xx'],
   ['5xx', '5xx'],
 ];
-const LIVE = 3000; // ms between two readings
+/** The choices beside the statuses, which are parameters of the API. */
+const SCOPES = { errors: 'Failed', slow: 'Slow', unrouted: 'Unrouted' };
+/** The periods that end now, in seconds. */
+const PERIODS = { '1h': 3600, '24h': 86400, '7d': 604800 };
+const LIVE = 3000; // ms between two readings of the list
+const SUMMARY = 10000; // ms between two readings of the summary
+const PAST = 300000; // ms between two readings about a period that has ended
+
+/**
+ * A query may read the whole log, so it is repeated the less often the longer it takes.
+ *
+ * @param {Query} query
+ * @param {number} least in ms
+ * @returns {(answer: unknown, took: number) => number}
+ */
+const pauseFor = (query, least) => (_, took) =>
+  Date.parse(String(query.until)) < Date.now() ? PAST : Math.max(least, 10 * took);
 
 /** @param {Api.Request} request */
 const keyOf = request => `${request['load-balancer']} ${request.time} ${request.serial}`;
@@ -131,6 +150,9 @@ function explain(request) {
       ['Answer', `${status || 'None'} after ${duration(request['duration-seconds'])}. ${outcome}`],
       ['Time', `${day(request.time)}, ${exactClock(request.time)}`],
       ['Client', request.client],
+      ['User', request.user],
+      ['User agent', request['user-agent']],
+      ['Referrer', request.referrer],
       application && [
         'Application',
         html`<a href=${applicationLink(application)}>${titleOf(application)}</a>${label && ` at ${label}`}`,
@@ -166,7 +188,7 @@ function ExplainForm({ close }) {
 
 /**
  * @typedef {object} RequestListProps
- * @property {LogQuery} query
+ * @property {Query} query
  * @property {number} most
  * @property {boolean} [brief] for one application, in a narrow place
  * @property {boolean} [paused]
@@ -181,8 +203,8 @@ function ExplainForm({ close }) {
 export function RequestList({ query, most, brief, paused }) {
   const path = useSettled(withQuery('log', { ...query, limit: most }));
   const node = useRef(/** @type {HTMLElement | null} */ (null));
-  const shown = useRef(/** @type {Resource<{ log?: Api.Request[] }>} */ ({}));
-  const resource = useResource(paused && shown.current.path === path ? null : path, LIVE);
+  const shown = useRef(/** @type {Resource<Api.Get<'log'>>} */ ({}));
+  const resource = useResource(paused && shown.current.path === path ? null : path, pauseFor(query, LIVE));
   const [, redraw] = useState({});
   const inUse = matchMedia('(hover: hover)').matches && node.current?.querySelector('tbody:hover, :focus-visible');
   const standsStill = paused || (inUse && shown.current.data?.log?.length);
@@ -196,12 +218,12 @@ export function RequestList({ query, most, brief, paused }) {
     </button>`;
   const omitted = log.reduce((sum, one) => sum + (one.omitted ?? 0), 0);
   const sampleNote = html`
-    <p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log contains
-      all requests.</p>`;
-  const none = query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.';
+    <p class="dim">This is a sample: ${count(omitted)} requests between these were only counted.</p>`;
+  const none = Object.values(query).filter(Boolean).length > 1 ? 'No matching requests.' : 'No requests yet.';
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
       <${Stale} of=${resource} />
+      ${brief && html`<${Missing} unanswered=${shown.current.data?.unanswered ?? []} />`}
       <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${none} columns=${[
         ['Request', link],
         [
@@ -212,7 +234,11 @@ export function RequestList({ query, most, brief, paused }) {
         !brief && ['Answered by', one => one.label ?? 'load balancer'],
         !brief && log.some(one => one.client) && ['Client', one => one.client],
         ['Took', one => duration(one['duration-seconds']), 'number'],
-        ['Time', one => (date(one.time) === date(Date.now()) ? exactClock(one.time) : day(one.time)), 'number'],
+        [
+          'Time',
+          one => `${date(one.time) === date(Date.now()) ? '' : `${day(one.time)}, `}${exactClock(one.time)}`,
+          'number',
+        ],
       ]} />
       ${omitted > 0 && !brief && sampleNote}
     </div>`;
@@ -222,24 +248,98 @@ function askForAddress() {
   openDialog('Where would this request go?', close => html`<${ExplainForm} close=${close} />`);
 }
 
+/**
+ * A time as the value of a field for a date and a time.
+ *
+ * @param {number} time
+ */
+const localInput = time => new Date(time - 60e3 * new Date(time).getTimezoneOffset()).toISOString().slice(0, 16);
+
+/** @param {{ since: string, until: string }} props */
+function PeriodForm({ since, until }) {
+  const [values, field] = useFields({ since: localInput(Date.parse(since)), until: localInput(Date.parse(until)) });
+  /** @param {Event} event */
+  function submit(event) {
+    event.preventDefault();
+    setQuery({ since: new Date(values.since).toISOString(), until: new Date(values.until).toISOString() });
+  }
+  return html`
+    <form class="row" onSubmit=${submit}>
+      <${Field} label="From" type="datetime-local" required ...${field('since')} />
+      <${Field} label="To" type="datetime-local" required min=${values.since} ...${field('until')} />
+      <button>Show</button>
+    </form>`;
+}
+
+/** @param {string} period */
+function choosePeriod(period) {
+  const now = Date.now();
+  const other = { since: new Date(now - 1e3 * PERIODS['1h']).toISOString(), until: new Date(now).toISOString() };
+  setQuery(period === 'other' ? { period: null, ...other } : { period, since: null, until: null });
+}
+
+/**
+ * The values to which the page is narrowed, each with a link that widens it again.
+ *
+ * @param {{ query: RouteProps['route']['query'] }} props
+ */
+function Narrowing({ query }) {
+  const links = FIELD_NAMES.flatMap(field => {
+    const value = query[field];
+    if (!value || (field === 'status' && STATUSES.some(([status]) => status === value))) return [];
+    const text = `${FIELDS[field][0]}: ${valueInWords(field, value)}`;
+    return html`<a class="tag" href=${linkWith({ [field]: null })} aria-label="Remove ${text}">${text} ✕</a>`;
+  });
+  return links.length > 0 && html`<div class="tags" id="narrowing">${links}</div>`;
+}
+
 /** @param {RouteProps} props */
 export function RequestsPage({ route }) {
-  const { application, filter, status = '' } = route.query;
+  const {
+    period: named = '',
+    since = '',
+    until = '',
+    status = '',
+    scope: namedScope = '',
+    application,
+    filter,
+  } = route.query;
   const [paused, setPaused] = useState(false);
-  const query = status === 'unrouted' ? { filter, unrouted: true } : { application, filter, status };
+  const isLive = Number.isNaN(Date.parse(since) + Date.parse(until));
+  const period = /** @type {keyof typeof PERIODS} */ (Object.hasOwn(PERIODS, named) ? named : '24h');
+  const scope = Object.hasOwn(SCOPES, namedScope) ? namedScope : undefined;
+  /** @type {Query} */
+  const query = {
+    ...Object.fromEntries(FIELD_NAMES.map(field => [field, route.query[field]])),
+    ...(isLive ? { within: PERIODS[period] } : { since, until }),
+    ...(scope && { [scope]: true }),
+    filter,
+  };
+  const summary = useResource(useSettled(withQuery('log/summary', { ...query, limit: 25 })), pauseFor(query, SUMMARY));
+  /** @param {string} one */
+  const chooseStatus = one =>
+    setQuery(Object.hasOwn(SCOPES, one) ? { scope: one, status: null } : { scope: null, status: one });
+  const scopes = Object.entries(SCOPES).filter(([one]) => one !== 'unrouted' || !application);
   const tools = html`<button type="button" onClick=${askForAddress}>Explain an address…</button>`;
+  const pause = html`<button type="button" onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>`;
   return html`
     <${Page} title=${application ? `Requests of ${titleOf(application)}` : 'Requests'} tools=${tools}
-      lead="Live requests, newest first. Click a request to see where it went, and why.">
-      <section class="card" id="requests" aria-label="Last requests">
+      lead="Click a value to see only its requests, and a request to see where it went.">
+      <section class="card" id="selection" aria-label="Selection">
         <div class="tools">
+          <${Switch} name="Period" value=${isLive ? period : 'other'} onChange=${choosePeriod}
+            options=${[['1h', '1 h'], ['24h', '24 h'], ['7d', '7 days'], ['other', 'Other']]} />
+          <${Switch} name="Status" value=${scope ?? status} onChange=${chooseStatus}
+            options=${[...STATUSES, ...scopes]} />
           <${Filter} label="Domain, path or client" value=${filter} />
-          <${Switch} name="Status" value=${status} onChange=${chosen => setQuery({ status: chosen })}
-            options=${application ? STATUSES : [...STATUSES, ['unrouted', 'Unrouted']]} />
-          ${application && html`<a href="#/requests">All applications</a>`}
-          <button type="button" onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>
         </div>
-        <${RequestList} query=${query} most=${40} paused=${paused} />
+        ${!isLive && html`<${PeriodForm} key="${since} ${until}" since=${since} until=${until} />`}
+        <${Narrowing} query=${route.query} />
       </section>
+      <${Summary} resource=${summary} isLive=${isLive} />
+      <${Card} id="requests" title="Last requests" tools=${isLive && pause}>
+        <${RequestList} query=${query} most=${40} paused=${paused && isLive} />
+      <//>
+      ${summary.data && html`<${PeriodEvents} events=${summary.data.events} />`}
     <//>`;
 }

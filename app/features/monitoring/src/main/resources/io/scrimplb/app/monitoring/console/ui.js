@@ -58,16 +58,20 @@ export function currentRoute() {
 }
 
 /**
+ * The present address with changed parameters.
+ *
+ * @param {Query} changes
+ */
+export const linkWith = changes =>
+  withQuery(location.hash.split('?')[0] || '#/', { ...currentRoute().query, ...changes });
+
+/**
  * Changes parameters of the address, without a new entry in the history of the browser.
  *
  * @param {Query} changes
  */
 export function setQuery(changes) {
-  history.replaceState(
-    null,
-    '',
-    withQuery(location.hash.split('?')[0] || '#/', { ...currentRoute().query, ...changes }),
-  );
+  history.replaceState(null, '', linkWith(changes));
   dispatchEvent(new Event('hashchange'));
 }
 
@@ -116,8 +120,8 @@ export function ignoreRepeatedClick(event) {
  *
  * @template {string} Path
  * @param {Path | null} path null to read nothing
- * @param {number | ((data: Api.Answer<'GET', Path>) => number)} pause ms between two readings, or a function that gives
- *   them for an answer
+ * @param {number | ((data: Api.Answer<'GET', Path>, took: number) => number)} pause ms between two readings, or a
+ *   function that gives them for an answer and the ms that it took
  * @param {string} [version] reads at once when it changes
  */
 export function useResource(path, pause, version) {
@@ -132,10 +136,11 @@ export function useResource(path, pause, version) {
       clearTimeout(timer);
       if (document.hidden) return;
       try {
+        const asked = performance.now();
         const data = await read(path);
         if (mine !== turn) return;
         setState({ data, path });
-        timer = setTimeout(poll, typeof pause === 'function' ? pause(data) : pause);
+        timer = setTimeout(poll, typeof pause === 'function' ? pause(data, performance.now() - asked) : pause);
       } catch (error) {
         if (mine !== turn) return;
         setState(last => ({

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ConsoleFilesTest {
-    private static final int MAX_BYTES = 360_000;
+    private static final int MAX_BYTES = 375_000;
     private static final Pattern NAMED = Pattern.compile("(?:'\\./|\"/console/)([\\w.-]+)[\"']");
     /** Whatever could turn text of a member, a client or an operator into markup or code. */
     private static final Pattern MARKUP = Pattern.compile(

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.requests.LogQuery;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.EndpointProblems.Reason;
@@ -226,7 +226,7 @@ final class FleetViewTest {
         fail("lb-b", 3_000);
         fail("lb-a", 2_000);
 
-        JsonNode requests = read("lb-a", FleetPart.REQUESTS, "blog").path("requests");
+        JsonNode requests = read("lb-a", FleetPart.REQUESTS, troubleOf("blog")).path("requests");
 
         assertThat(requests.findValuesAsText("load-balancer")).containsExactly("lb-b", "lb-a", "lb-a");
         assertThat(requests.path(1).toString())
@@ -236,7 +236,8 @@ final class FleetViewTest {
                 .contains("\"error\":\"upstream-timeout\"")
                 .contains("\"request-id\":\"id-1\"")
                 .contains("\"slow\":false");
-        assertThat(read("lb-a", FleetPart.REQUESTS, "shop").path("requests")).isEmpty();
+        assertThat(read("lb-a", FleetPart.REQUESTS, troubleOf("shop")).path("requests"))
+                .isEmpty();
     }
 
     @Test
@@ -246,14 +247,20 @@ final class FleetViewTest {
         fail("lb-c", 2_000);
 
         JsonNode log = read(
-                        "lb-a", FleetPart.LOG, Json.text(new LogQuery("blog", LogQuery.Scope.ALL, 2, 0, 0, "", true)))
+                        "lb-a",
+                        FleetPart.LOG,
+                        Json.text(new LogQuery(LogQuery.Scope.ALL, LogQuery.Period.ALWAYS, 0, Map.of(), "", 2, true)))
                 .path("log");
 
         assertThat(log.findValuesAsText("load-balancer")).containsExactly("lb-b", "lb-c");
         assertThat(log.findValuesAsText("client")).containsOnly("127.0.0.1");
-        assertThat(read("lb-a", FleetPart.REQUESTS, "").findValues("client"))
+        assertThat(read("lb-a", FleetPart.REQUESTS, troubleOf("")).findValues("client"))
                 .as("for viewers")
                 .isEmpty();
+    }
+
+    private static String troubleOf(String application) {
+        return Json.text(LogQuery.newest(LogQuery.Scope.TROUBLE, application, 0, 200));
     }
 
     private void fail(String balancer, long atMillis) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
-import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
@@ -223,7 +222,7 @@ final class HistoryTest {
     @Test
     void twoHundredApplicationsTakeAFewMegabytesAndASmallHeapKeepsFewer() {
         FakeTraffic traffic = new FakeTraffic();
-        FailureEvents failures = new FailureEvents(new EventLog(new TestClock()), new RequestSampler());
+        FailureEvents failures = new FailureEvents(new EventLog(new TestClock()), fleet.get("lb-a").requests);
         for (int i = 0; i < 200; i++) {
             RequestCounters busy = new RequestCounters("app" + i, "443", 1);
             busy.finished(0, 200, MILLISECOND, nanos);

@@ -3,13 +3,20 @@ package io.scrimplb.app.monitoring.report;
 import static io.scrimplb.testing.Patience.NEVER;
 
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.monitoring.requests.RequestLogs;
+import io.scrimplb.app.monitoring.requests.RequestStore;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Caller;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -17,11 +24,15 @@ import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.testing.TestClock;
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,8 +66,14 @@ final class MonitoredBalancer {
     volatile Map<Integer, String> listeners = Map.of(443, "https");
 
     final EventLog events;
-    final RequestLogs logs = new RequestLogs(Optional.empty());
     final TestClock clock = new TestClock();
+
+    /** Is never started, and so keeps its requests in memory. */
+    final RequestStore requests = new RequestStore(
+            Path.of("target", "no-requests"), () -> Duration.ZERO, address -> "web1", new ManualWorker(), clock);
+
+    final RequestLogs logs = new RequestLogs(Optional.empty(), requests);
+    final List<String> away = new ArrayList<>();
     /** Its monotonic clock, which only a test moves. */
     volatile long nanos = START_NANOS;
 
@@ -77,11 +94,12 @@ final class MonitoredBalancer {
     MonitoredBalancer(SimulatedNetwork network, String name, Duration limit) {
 
         events = new EventLog(STEADY);
-        history = new TrafficHistory(traffic, clock, new FailureEvents(events, logs.sampler()), 3);
+        history = new TrafficHistory(traffic, clock, new FailureEvents(events, requests), 3);
         view = new FleetView(
-                new LocalReport(this::status, traffic, () -> reasons, Optional::empty, logs.sampler(), () -> nanos),
+                new LocalReport(this::status, traffic, () -> reasons, Optional::empty, () -> nanos),
                 events,
                 history,
+                new RequestReports(requests, this::status, () -> away),
                 peers,
                 limit,
                 () -> true);
@@ -107,6 +125,33 @@ final class MonitoredBalancer {
                 counters.failed(0);
             }
         }
+    }
+
+    /** Calls the API resource with this name. Each parameter has the form {@code name=value}. */
+    static Reply get(
+            List<Resource> resources, String name, Access role, Map<String, String> headers, String... parameters)
+            throws IOException {
+        Map<String, List<String>> query = Stream.of(parameters)
+                .map(parameter -> parameter.split("="))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> List.of(pair[1])));
+        String path = "/api/v1/" + name;
+        return resources.stream()
+                .filter(resource ->
+                        resource.path().equals(path) && (role == Access.OPERATE || resource.access() == role))
+                .findFirst()
+                .orElseThrow()
+                .handler()
+                .answerLater(new AdminRequest(
+                        "GET",
+                        path,
+                        Map.of(),
+                        query,
+                        Optional.empty(),
+                        new byte[0],
+                        InetAddress.getLoopbackAddress(),
+                        new Caller("anna", role, Claims.UNLIMITED),
+                        headers))
+                .join();
     }
 
     Status status() {

@@ -9,10 +9,10 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
+import io.scrimplb.app.monitoring.api.RequestResources;
 import io.scrimplb.app.platform.admin.Access;
-import io.scrimplb.app.platform.admin.AdminRequest;
-import io.scrimplb.app.platform.admin.Caller;
 import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.platform.certificates.CertificateSource;
 import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.platform.config.RoutingHints;
@@ -25,7 +25,6 @@ import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.Json;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -51,7 +50,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -110,34 +108,14 @@ final class OverviewTest {
     }
 
     private Reply get(String name, Access role, Map<String, String> headers, String... parameters) throws IOException {
-        Map<String, List<String>> query = Stream.of(parameters)
-                .map(parameter -> parameter.split("="))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> List.of(pair[1])));
-        String path = "/api/v1/" + name;
-        return Stream.concat(
-                        new FleetResources(
-                                        asked.view,
-                                        overview,
-                                        (revision, caller) ->
-                                                Optional.of("/undo").filter(undo -> revision.equals("now")))
-                                .all().stream(),
-                        new HistoryResources(asked.view).all().stream())
-                .filter(resource ->
-                        resource.path().equals(path) && (role == Access.OPERATE || resource.access() == role))
-                .findFirst()
-                .orElseThrow()
-                .handler()
-                .answerLater(new AdminRequest(
-                        "GET",
-                        path,
-                        Map.of(),
-                        query,
-                        Optional.empty(),
-                        new byte[0],
-                        InetAddress.getLoopbackAddress(),
-                        new Caller("anna", role, Claims.UNLIMITED),
-                        headers))
-                .join();
+        List<Resource> resources = new ArrayList<>(new FleetResources(
+                        asked.view,
+                        overview,
+                        (revision, caller) -> Optional.of("/undo").filter(undo -> revision.equals("now")))
+                .all());
+        resources.addAll(new HistoryResources(asked.view).all());
+        resources.addAll(new RequestResources(asked.view, asked.clock).all());
+        return MonitoredBalancer.get(resources, name, role, headers, parameters);
     }
 
     private JsonNode read(String name, Access role, String... parameters) throws IOException {

@@ -149,7 +149,7 @@ public final class FilterSchema {
     static final Key<FilterSpec> LOG_REQUESTS = Key.of(
             "log-requests",
             LOGGED,
-            "Which requests are written to the access log, if the log is enabled. The value 'errors' logs"
+            "Which requests go to the request log and the access log. The value 'errors' logs"
                     + " only failed requests. A percentage logs failed requests plus that percentage of all"
                     + " other requests.");
     static final Key<Boolean> TRACE = Key.of(

@@ -303,6 +303,8 @@ public final class Restoration {
     private static Optional<Path> swap(Step step, Path stage) throws IOException {
         List<Path> present = list(step.directory()).stream()
                 .filter(path -> !String.valueOf(path.getFileName()).startsWith(Backup.KEPT))
+                // The request log would never expire if it were moved aside.
+                .filter(path -> !(Files.isDirectory(path) && path.toString().endsWith(SavedStates.NOT_BACKED_UP)))
                 .filter(path -> step.isFile()
                         ? path.equals(step.target())
                         : step.place().covers(String.valueOf(path.getFileName())))

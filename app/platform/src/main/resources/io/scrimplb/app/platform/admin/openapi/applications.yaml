@@ -92,62 +92,6 @@ paths:
           description: The routes
           content:
             application/json: {schema: {$ref: "#/components/schemas/RouteList"}}
-  /api/v1/requests:
-    get:
-      summary: Recent failed or slow requests, newest first
-      description: >-
-        A request failed if the client got a status of 500 or more, an incomplete response, or none. It was slow if it
-        took three times as long as the 95th percentile of earlier requests, and at least 0.1 seconds. Each load
-        balancer keeps 25 of each kind for an application.
-      parameters:
-        - name: application
-          in: query
-          description: Only the requests to this application
-          schema: {type: string}
-      responses:
-        "200":
-          description: At most 200 requests
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/RequestList"}}
-  /api/v1/log:
-    get:
-      summary: Recent requests with their client addresses, newest first
-      description: Client addresses are hidden from viewers
-      parameters:
-        - name: filter
-          in: query
-          description: Text to search for in the URL, the method, the client, the request id or the label
-          schema: {type: string}
-        - name: status
-          in: query
-          description: Only requests with a status in this class
-          schema: {enum: [1xx, 2xx, 3xx, 4xx, 5xx]}
-        - name: application
-          in: query
-          description: Only the requests to this application
-          schema: {type: string}
-        - name: errors
-          in: query
-          description: Only failed requests, which do not include unrouted requests
-          schema: {type: boolean}
-        - name: unrouted
-          in: query
-          description: Only requests that named an unknown host or path, or were too malformed to be routed
-          schema: {type: boolean}
-        - name: limit
-          in: query
-          description: How many
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-        - name: within
-          in: query
-          description: Only requests that finished within this number of seconds
-          schema: {type: integer, minimum: 0}
-      responses:
-        "200":
-          description: The requests
-          content:
-            application/json: {schema: {$ref: "#/components/schemas/Log"}}
-        default: {$ref: "#/components/responses/Error"}
   /api/v1/events:
     get:
       summary: Recent events, oldest first
@@ -157,6 +101,14 @@ paths:
           in: query
           description: Only events after this time
           schema: {$ref: "#/components/schemas/Time"}
+        - name: until
+          in: query
+          description: Only events before this time
+          schema: {$ref: "#/components/schemas/Time"}
+        - name: application
+          in: query
+          description: Leaves out the events of other applications, but not those of machines
+          schema: {type: string}
         - name: limit
           in: query
           description: Maximum number of recent events to return
@@ -357,40 +309,6 @@ components:
           required: [routes]
           properties:
             routes: {type: array, items: {$ref: "#/components/schemas/Route"}}
-    RequestList:
-      allOf:
-        - {$ref: "#/components/schemas/Answered"}
-        - type: object
-          required: [requests]
-          properties:
-            requests: {type: array, items: {$ref: "#/components/schemas/Request"}}
-    Log:
-      allOf:
-        - {$ref: "#/components/schemas/Answered"}
-        - type: object
-          required: [log]
-          properties:
-            log: {type: array, items: {$ref: "#/components/schemas/Request"}}
-    Request:
-      type: object
-      required: [time, method, url, status, duration-seconds, slow, load-balancer]
-      properties:
-        time: {$ref: "#/components/schemas/Time"}
-        application: {type: string, description: Absent if no route matched}
-        method: {type: string}
-        url: {type: string, description: The URL without its query}
-        status: {type: integer, description: 0 if the client got no response}
-        duration-seconds: {type: number}
-        endpoint: {type: string}
-        label: {type: string, description: Human-readable name of the endpoint}
-        member: {type: string}
-        error: {type: string, description: Absent if the response came from the application}
-        request-id: {type: string}
-        slow: {type: boolean}
-        client: {type: string, description: "Only in the log, and only for operators"}
-        serial: {type: integer, description: "Only in the log. Sequence number, counted per load balancer process"}
-        omitted: {type: integer, description: Only in the log. Number of requests before this one that were skipped by sampling}
-        load-balancer: {type: string}
     EventList:
       allOf:
         - {$ref: "#/components/schemas/Answered"}

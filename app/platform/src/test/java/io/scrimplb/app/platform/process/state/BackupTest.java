@@ -83,6 +83,16 @@ final class BackupTest {
     }
 
     @Test
+    void aLogOfThisDiskIsNotSavedAndStaysWhereItExpires() throws IOException {
+        new StateDirectory(state).below("requests" + SavedStates.NOT_BACKED_UP).write("1.requests", "a client");
+
+        assertThat(backup().places().get(0).files()).isEqualTo(1);
+        new Restoration(Backup.read(archive), state).run(List.of(), ContainedFile::openFile);
+
+        assertThat(state.resolve("requests.this-disk/1.requests")).hasContent("a client");
+    }
+
+    @Test
     void aBackupPassesThroughStreamsAndAnEmptyStreamIsRefused() throws IOException {
         var stream = new ByteArrayOutputStream();
         backup().write(stream);

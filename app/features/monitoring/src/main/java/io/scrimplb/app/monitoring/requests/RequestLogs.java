@@ -1,5 +1,6 @@
-package io.scrimplb.app.monitoring.accesslog;
+package io.scrimplb.app.monitoring.requests;
 
+import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.proxy.telemetry.AccessLog;
@@ -9,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Passes request records to the access log and the {@link RequestSampler}. Thread-safe. */
+/** Passes request records to the access log and the {@link RequestStore}. Thread-safe. */
 public final class RequestLogs implements AccessLog, Feature {
     private record Tee(AccessLog first, AccessLog second) implements AccessLog {
         @Override
@@ -25,15 +26,14 @@ public final class RequestLogs implements AccessLog, Feature {
     }
 
     private final @Nullable QueuedAccessLog accessLog;
-    private final RequestSampler sampler = new RequestSampler();
+    private final RequestStore store;
+    private final RequestSampler sampler;
 
     /** @param accessLog the access log, or empty if access logging is disabled */
-    public RequestLogs(Optional<QueuedAccessLog> accessLog) {
+    public RequestLogs(Optional<QueuedAccessLog> accessLog, RequestStore store) {
         this.accessLog = accessLog.orElse(null);
-    }
-
-    public RequestSampler sampler() {
-        return sampler;
+        this.store = store;
+        this.sampler = store.sampler();
     }
 
     @Override
@@ -63,6 +63,9 @@ public final class RequestLogs implements AccessLog, Feature {
 
     @Override
     public void open(FeatureContext context) {
+        store.start();
+        context.onReload(store::wake);
+        context.addProblems(store::problems);
         if (accessLog != null) {
             accessLog.start();
             context.onReload(accessLog::reopen);
@@ -71,15 +74,18 @@ public final class RequestLogs implements AccessLog, Feature {
     }
 
     /**
-     * Does nothing. When a new process takes over the ports, this process still serves its open connections and must
+     * Closes nothing. When a new process takes over the ports, this process still serves its open connections and must
      * keep logging their requests.
      */
     @Override
-    public void release() {}
+    public void release() {
+        store.release();
+    }
 
-    /** Flushes queued lines for up to 2 s and closes the log. */
+    /** Gives each log up to 2 s to write what is queued. */
     @Override
     public void close() {
+        store.close();
         if (accessLog != null) {
             accessLog.close();
         }

@@ -1,0 +1,167 @@
+package io.scrimplb.app.monitoring.requests;
+
+import io.scrimplb.app.monitoring.requests.SampledRequest.Kind;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads the requests of one block, in the order in which they were added. A block is the unit in which requests are
+ * stored, and needs no other block to be read. Not thread-safe.
+ *
+ * <pre>
+ * header   format (1 byte), id (8), base time (8)
+ * text     1, length (1), UTF-8
+ * request  2 + kind, end time minus base time (4), total milliseconds (4), response seconds (4, float), weight (4),
+ *          and for each {@link Field} the position of its text's length, or 0 (2)
+ * </pre>
+ *
+ * <p>Texts and requests follow the header in any order. Each text is stored once, before its first use. The block ends
+ * at a zero or at an incomplete entry, so a crash loses only the entry that was being written. No request in the earlier
+ * blocks of a file has ended after the base time.
+ */
+final class Block {
+    /** Maximum size, which lets a position fit in two bytes. A block holds about 700 requests. */
+    static final int BYTES = 1 << 16;
+
+    static final byte FORMAT = 1;
+    static final byte TEXT = 1;
+    static final byte FIRST_KIND = 2;
+
+    private static final int ID = 1;
+    private static final int BASE = ID + Long.BYTES;
+    private static final int HEADER_BYTES = BASE + Long.BYTES;
+
+    private static final int END = 1;
+    private static final int TOTAL = END + Integer.BYTES;
+    private static final int RESPONSE = TOTAL + Integer.BYTES;
+    private static final int WEIGHT = RESPONSE + Float.BYTES;
+    private static final int TEXTS = WEIGHT + Integer.BYTES;
+    static final int REQUEST_BYTES = TEXTS + Field.ALL.size() * Character.BYTES;
+
+    private final byte[] bytes;
+    private final ByteBuffer view;
+    private final int length;
+    private final long baseMillis;
+
+    /** The position of the current request. */
+    private int request;
+
+    /** The position after the previous request. */
+    private int previousEnd;
+
+    private int next = HEADER_BYTES;
+
+    private Block(byte[] bytes, int length) {
+        this.bytes = bytes;
+        this.view = ByteBuffer.wrap(bytes);
+        this.length = length;
+        this.baseMillis = view.getLong(BASE);
+    }
+
+    /**
+     * Returns a reader that stands before the first request, or empty if the bytes are no block of this format.
+     *
+     * @param bytes an array of {@link #BYTES}
+     */
+    static Optional<Block> of(byte[] bytes, int length) {
+        return length >= HEADER_BYTES && bytes[0] == FORMAT ? Optional.of(new Block(bytes, length)) : Optional.empty();
+    }
+
+    long id() {
+        return view.getLong(ID);
+    }
+
+    long baseMillis() {
+        return baseMillis;
+    }
+
+    /** Moves to the next request, and returns whether there is one. */
+    boolean next() {
+        previousEnd = next;
+        while (next + 1 < length && bytes[next] == TEXT) {
+            next += 2 + length(next + 1);
+        }
+        if (next + REQUEST_BYTES > length || bytes[next] < FIRST_KIND || bytes[next] >= FIRST_KIND + Kind.ALL.size()) {
+            return false;
+        }
+        request = next;
+        next += REQUEST_BYTES;
+        // A power failure can leave a request whose second half is zeros.
+        return weight() > 0 && position(Field.STATUS) > 0;
+    }
+
+    /** Returns where the current request is, for {@link #returnTo}. */
+    int mark() {
+        return request;
+    }
+
+    /** Makes an earlier request the current one. This does not change what {@link #next} moves to. */
+    void returnTo(int mark) {
+        request = mark;
+    }
+
+    /** Returns a number for the current request, which is greater than those of the requests that its process stored before. */
+    long serial() {
+        return id() * BYTES + request;
+    }
+
+    /** Returns the size of the current request, including the texts that it was the first to use. */
+    int size() {
+        return next - previousEnd;
+    }
+
+    Kind kind() {
+        return Kind.ALL.get(bytes[request] - FIRST_KIND);
+    }
+
+    long endMillis() {
+        return baseMillis + view.getInt(request + END);
+    }
+
+    float responseSeconds() {
+        return view.getFloat(request + RESPONSE);
+    }
+
+    boolean isHttp() {
+        return position(Field.SCHEME) > 0;
+    }
+
+    int weight() {
+        return view.getInt(request + WEIGHT);
+    }
+
+    /** Returns where a text of the current request is stored, or 0 if it is empty. Equal texts have equal positions. */
+    int position(Field field) {
+        return view.getChar(request + TEXTS + field.ordinal() * Character.BYTES);
+    }
+
+    private int length(int position) {
+        return position == 0 ? 0 : Math.min(Byte.toUnsignedInt(bytes[position]), BYTES - 1 - position);
+    }
+
+    String text(Field field) {
+        int position = position(field);
+        return new String(bytes, position + 1, length(position), StandardCharsets.UTF_8);
+    }
+
+    boolean hasText(Field field, byte[] text) {
+        int position = position(field);
+        return Arrays.equals(bytes, position + 1, position + 1 + length(position), text, 0, text.length);
+    }
+
+    /** Copies a text of the current request as UTF-8, and returns the position in {@code to} after it. */
+    int copyText(Field field, byte[] to, int at) {
+        int position = position(field);
+        System.arraycopy(bytes, position + 1, to, at, length(position));
+        return at + length(position);
+    }
+
+    SampledRequest request() {
+        List<String> texts = Field.ALL.stream().map(this::text).toList();
+        return new SampledRequest(
+                endMillis(), view.getInt(request + TOTAL), responseSeconds(), kind(), weight(), texts);
+    }
+}
