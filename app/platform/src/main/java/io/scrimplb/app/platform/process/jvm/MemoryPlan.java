@@ -113,8 +113,8 @@ public record MemoryPlan(
     /** A definition takes about 1 kB, so those that are kept take a fifth of the limit for applications. */
     private static final long LIMIT_BYTES_PER_DEFINITION = 4_600;
 
-    /** Even the smallest load balancer reads two machines with a full directory of application files. */
-    private static final long LEAST_DEFINITIONS = 2_000;
+    /** Even the smallest load balancer reads a machine with 1,000 application files, and some small ones. */
+    private static final long LEAST_DEFINITIONS = 1_200;
 
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
