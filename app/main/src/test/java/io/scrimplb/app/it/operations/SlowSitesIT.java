@@ -96,8 +96,8 @@ class SlowSitesIT {
         leaving.addAll(visit("hanging", "/page", 3));
         visit("overloaded", "/page", 60);
 
-        Waiting.until("both alerts arrive", MINUTE, () -> webhook.alerts().size() >= 2);
-        assertThat(webhook.alerts())
+        Waiting.until("both alerts arrive", MINUTE, () -> siteAlerts(webhook).size() >= 2);
+        assertThat(siteAlerts(webhook))
                 .containsExactlyInAnyOrder(
                         "began: hanging hangs or is too slow", "began: overloaded hangs or is too slow");
         for (Socket visitor : leaving) {
@@ -124,10 +124,17 @@ class SlowSitesIT {
 
         repaired.complete(null);
 
-        Waiting.until("both are solved", MINUTE, () -> webhook.alerts().size() >= 4);
-        assertThat(webhook.alerts().subList(2, 4))
+        Waiting.until("both are solved", MINUTE, () -> siteAlerts(webhook).size() >= 4);
+        assertThat(siteAlerts(webhook).subList(2, 4))
                 .containsExactlyInAnyOrder(
                         "ended: hanging hangs or is too slow", "ended: overloaded hangs or is too slow");
+    }
+
+    /** Another process on this machine may cause an alert about a port. */
+    private static List<String> siteAlerts(Webhook webhook) {
+        return webhook.alerts().stream()
+                .filter(alert -> alert.matches(".*\\b(hanging|overloaded|chat)\\b.*"))
+                .toList();
     }
 
     private List<String> run(Site.Balancer balancer, String... command) throws Exception {
