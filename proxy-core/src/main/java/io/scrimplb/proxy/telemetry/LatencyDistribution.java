@@ -70,7 +70,11 @@ public final class LatencyDistribution {
 
     /** Returns the total number of samples. */
     public long count() {
-        return Arrays.stream(counts).sum();
+        long sum = 0;
+for (long count : counts) {
+sum += count;
+}
+return sum;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import java.util.Collections;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.monitoring.requests.Field;
 import io.scrimplb.app.monitoring.requests.Listing;
@@ -174,11 +175,14 @@ public final class RequestReports {
     }
 
     private static List<Long> sums(List<Part> parts, int steps, Function<Part, List<Long>> series) {
-        return IntStream.range(0, steps)
-                .mapToObj(step -> parts.stream()
-                        .mapToLong(part -> series.apply(part).get(step))
-                        .sum())
-                .toList();
+        List<Long> sums = new ArrayList<>(Collections.nCopies(steps, 0L));
+        for (Part part : parts) {
+            List<Long> numbers = series.apply(part);
+            for (int step = 0; step < steps; step++) {
+                sums.set(step, sums.get(step) + numbers.get(step));
+            }
+        }
+        return sums;
     }
 
     private static Map<String, List<Value>> top(List<Part> parts, int limit) {

@@ -41,8 +41,9 @@ final class Block {
     private static final int TEXTS = WEIGHT + Integer.BYTES;
     static final int REQUEST_BYTES = TEXTS + Field.ALL.size() * Character.BYTES;
 
-    private final byte[] bytes;
-    private final ByteBuffer view;
+    static final int MAX_REQUESTS = BYTES / REQUEST_BYTES;
+
+private final byte[] bytes;
     private final int length;
     private final long baseMillis;
 
@@ -52,13 +53,15 @@ final class Block {
     /** The position after the previous request. */
     private int previousEnd;
 
+private Kind kind = Kind.ALL.get(0);
+
     private int next = HEADER_BYTES;
 
     private Block(byte[] bytes, int length) {
         this.bytes = bytes;
-        this.view = ByteBuffer.wrap(bytes);
+        
         this.length = length;
-        this.baseMillis = view.getLong(BASE);
+        this.baseMillis = ByteBuffer.wrap(bytes).getLong(BASE);
     }
 
     /**
@@ -71,7 +74,7 @@ final class Block {
     }
 
     long id() {
-        return view.getLong(ID);
+        return ByteBuffer.wrap(bytes).getLong(ID);
     }
 
     long baseMillis() {
@@ -88,19 +91,20 @@ final class Block {
             return false;
         }
         request = next;
+kind = Kind.ALL.get(bytes[request] - FIRST_KIND);
         next += REQUEST_BYTES;
         // A power failure can leave a request whose second half is zeros.
         return weight() > 0 && position(Field.STATUS) > 0;
     }
 
-    /** Returns where the current request is, for {@link #returnTo}. */
+    /** Returns where the current request is. */
     int mark() {
         return request;
     }
 
-    /** Makes an earlier request the current one. This does not change what {@link #next} moves to. */
-    void returnTo(int mark) {
-        request = mark;
+    /** Returns the block's array, which is not a copy. */
+    byte[] bytes() {
+        return bytes;
     }
 
     /** Returns a number for the current request, which is greater than those of the requests that its process stored before. */
@@ -114,15 +118,15 @@ final class Block {
     }
 
     Kind kind() {
-        return Kind.ALL.get(bytes[request] - FIRST_KIND);
+        return kind;
     }
 
     long endMillis() {
-        return baseMillis + view.getInt(request + END);
+        return baseMillis + intAt(request + END);
     }
 
     float responseSeconds() {
-        return view.getFloat(request + RESPONSE);
+        return Float.intBitsToFloat(intAt(request + RESPONSE));
     }
 
     boolean isHttp() {
@@ -130,15 +134,27 @@ final class Block {
     }
 
     int weight() {
-        return view.getInt(request + WEIGHT);
+        return intAt(request + WEIGHT);
     }
 
     /** Returns where a text of the current request is stored, or 0 if it is empty. Equal texts have equal positions. */
     int position(Field field) {
-        return view.getChar(request + TEXTS + field.ordinal() * Character.BYTES);
+        return position(request, field);
     }
 
-    private int length(int position) {
+    /** Like {@link #position(Field)}, for the request at an earlier {@link #mark}. */
+    int position(int mark, Field field) {
+        int at = mark + TEXTS + field.ordinal() * Character.BYTES;
+        return (bytes[at] & 0xff) << 8 | (bytes[at + 1] & 0xff);
+    }
+
+    /** Queries are rare, so this mostly runs before it is fully compiled, when a {@code ByteBuffer} is much slower. */
+    private int intAt(int at) {
+        return bytes[at] << 24 | (bytes[at + 1] & 0xff) << 16 | (bytes[at + 2] & 0xff) << 8 | (bytes[at + 3] & 0xff);
+    }
+
+    /** Returns the length of the text at a position, whose bytes follow it. */
+    int length(int position) {
         return position == 0 ? 0 : Math.min(Byte.toUnsignedInt(bytes[position]), BYTES - 1 - position);
     }
 
@@ -162,6 +178,6 @@ final class Block {
     SampledRequest request() {
         List<String> texts = Field.ALL.stream().map(this::text).toList();
         return new SampledRequest(
-                endMillis(), view.getInt(request + TOTAL), responseSeconds(), kind(), weight(), texts);
+                endMillis(), intAt(request + TOTAL), responseSeconds(), kind(), weight(), texts);
     }
 }

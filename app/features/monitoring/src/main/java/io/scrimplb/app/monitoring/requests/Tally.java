@@ -21,11 +21,20 @@ public final class Tally implements Collector {
     private final List<Field> fields;
     private final List<TopValues> tops;
 
-    /** The count of the text at each position of the current block. This saves decoding most texts. */
-    private final TopValues.@Nullable Count[] byPosition = new TopValues.Count[Block.BYTES];
+    // The selected requests of the current block.
+    private final int[] marks = new int[Block.MAX_REQUESTS];
+    private final int[] weights = new int[Block.MAX_REQUESTS];
+    private final int[] failures = new int[Block.MAX_REQUESTS];
+    private final float[] seconds = new float[Block.MAX_REQUESTS];
 
-    /** The positions of the selected requests in the current block. */
-    private final int[] selected = new int[Block.BYTES / Block.REQUEST_BYTES];
+    // The distinct texts of one field in those requests. Each is looked up in its top values only once for the block.
+    private final int[] positions = new int[Block.MAX_REQUESTS];
+    private final long[] textWeights = new long[Block.MAX_REQUESTS];
+    private final long[] textFailures = new long[Block.MAX_REQUESTS];
+    private final double[] textSeconds = new double[Block.MAX_REQUESTS];
+
+    /** For the position of each distinct text, its index. Other elements are left over from earlier blocks. */
+    private final char[] indexes = new char[Block.BYTES];
 
     private boolean estimated;
 
@@ -47,50 +56,61 @@ public final class Tally implements Collector {
         int count = 0;
         while (block.next()) {
             if (selection.matches(block)) {
-                addToStep(block);
-                selected[count++] = block.mark();
+                select(block, count++);
             }
         }
         for (int field = 0; field < fields.size(); field++) {
-            addValues(block, count, fields.get(field), tops.get(field));
-            estimated |= tops.get(field).prune();
+            int texts = sumByText(block, count, fields.get(field));
+            addTexts(block, texts, tops.get(field));
         }
     }
 
-    private void addToStep(Block at) {
+    private void select(Block at, int index) {
         int step = (int) ((at.endMillis() - firstMillis) / stepMillis);
-        requests[step] += at.weight();
-        errors[step] += failures(at);
-        estimated |= at.weight() > 1 && at.kind().listed();
+        int weight = at.weight();
+        marks[index] = at.mark();
+        weights[index] = weight;
+        failures[index] = at.kind().severity() == RequestSeverity.FAILED ? weight : 0;
+        // A raw connection has no response time.
+        seconds[index] = 0;
         if (at.isHttp()) {
-            latencies[step].add(
-                    LatencyDistribution.bucket((long) (at.responseSeconds() * NANOS_PER_SECOND)), at.weight());
+            float response = at.responseSeconds();
+            seconds[index] = weight * response;
+            latencies[step].add(LatencyDistribution.bucket((long) (response * NANOS_PER_SECOND)), weight);
         }
+        requests[step] += weight;
+        errors[step] += failures[index];
+        estimated |= weight > 1 && at.kind().listed();
     }
 
-    private void addValues(Block block, int count, Field field, TopValues top) {
+    /** Returns the number of distinct texts. */
+    private int sumByText(Block block, int count, Field field) {
+        int texts = 0;
         for (int i = 0; i < count; i++) {
-            block.returnTo(selected[i]);
-            int position = block.position(field);
+            int position = block.position(marks[i], field);
+            int index = indexes[position];
+            if (index >= texts || positions[index] != position) {
+                index = texts++;
+                indexes[position] = (char) index;
+                positions[index] = position;
+                textWeights[index] = 0;
+                textFailures[index] = 0;
+                textSeconds[index] = 0;
+            }
+            textWeights[index] += weights[i];
+            textFailures[index] += failures[i];
+            textSeconds[index] += seconds[i];
+        }
+        return texts;
+    }
+
+    private void addTexts(Block block, int texts, TopValues top) {
+        for (int i = 0; i < texts; i++) {
+            int position = positions[i];
             if (position > 0) {
-                TopValues.Count sums = byPosition[position];
-                if (sums == null) {
-                    sums = top.of(block.text(field));
-                    byPosition[position] = sums;
-                }
-                // A raw connection has no response time.
-                double seconds = block.isHttp() ? (double) block.weight() * block.responseSeconds() : 0;
-                sums.add(block.weight(), failures(block), seconds);
+                top.add(block.bytes(), position + 1, position + 1 + block.length(position), textWeights[i], textFailures[i], textSeconds[i]);
             }
         }
-        for (int i = 0; i < count; i++) {
-            block.returnTo(selected[i]);
-            byPosition[block.position(field)] = null;
-        }
-    }
-
-    private static long failures(Block at) {
-        return at.kind().severity() == RequestSeverity.FAILED ? at.weight() : 0;
     }
 
     /** Returns the number of requests in each step. */
@@ -117,6 +137,6 @@ public final class Tally implements Collector {
 
     /** Returns whether the counts of the values are estimates, because requests were sampled or the values are too many. */
     public boolean isEstimated() {
-        return estimated;
+        return estimated || tops.stream().anyMatch(TopValues::hasOverflowed);
     }
 }

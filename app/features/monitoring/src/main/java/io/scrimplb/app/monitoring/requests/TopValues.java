@@ -1,19 +1,24 @@
 package io.scrimplb.app.monitoring.requests;
 
+import java.util.zip.CRC32C;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.nio.charset.StandardCharsets;
 /**
- * Finds the most frequent values of one field in bounded memory. The counts are exact until there are too many values.
- * The rarest are then forgotten from time to time, so a count may be too low. Not thread-safe.
+ * Finds the most frequent values of one field in a table of fixed size, without creating an object for each value. The
+ * counts are exact while the table has room. After that, a new value wears down the weakest of its neighbours, and takes
+ * its place when nothing is left of it (after Misra and Gries, 1982). A count may then be too low. Not thread-safe.
  */
 public final class TopValues {
-    /** With the longest texts, the values of one field take 0.7 MB. */
-    private static final int MAX_VALUES = 2_000;
+    /** Enough for 1,000 values to be counted exactly. With the longest texts, the table takes 0.6 MB. */
+    private static final int SLOTS = 2_048;
 
-    private static final int KEPT_VALUES = 500;
+    /** A value is in one of this many slots, from the one that its hash selects. */
+    private static final int NEIGHBOURS = 16;
 
     /** @param seconds the sum of the response times, which tells what has kept an application busy */
     public record Value(String value, long requests, long errors, double seconds) {
@@ -25,52 +30,95 @@ public final class TopValues {
         }
     }
 
-    /** The sums for one value. */
-    static final class Count {
+    private static final class Entry {
+        private byte[] text = {};
+        private int length;
         private long requests;
         private long errors;
         private double seconds;
 
-        void add(long moreRequests, long moreErrors, double moreSeconds) {
-            requests += moreRequests;
-            errors += moreErrors;
-            seconds += moreSeconds;
+        void restart(byte[] bytes, int from, int to) {
+            length = to - from;
+            text = text.length < length ? new byte[length] : text;
+            System.arraycopy(bytes, from, text, 0, length);
+            requests = 0;
+            errors = 0;
+            seconds = 0;
+        }
+
+        Value toValue() {
+            return new Value(new String(text, 0, length, StandardCharsets.UTF_8), requests, errors, seconds);
         }
     }
 
-    private final Map<String, Count> counts = new HashMap<>();
+    private final CRC32C checksum = new CRC32C();
+    private final int[] hashes = new int[SLOTS + NEIGHBOURS];
 
-    /** Returns the count of a value, which is valid until the next {@link #prune}. */
-    Count of(String value) {
-        return counts.computeIfAbsent(value, first -> new Count());
+    /** The requests of each entry, minus those of the values that found no room beside it. It is 0 for a free slot. */
+    private final long[] strengths = new long[hashes.length];
+
+    private final @Nullable Entry[] entries = new Entry[hashes.length];
+    private boolean overflowed;
+
+    /** Adds at least one request for the value whose UTF-8 is in the given range. */
+    void add(byte[] bytes, int from, int to, long requests, long errors, double seconds) {
+        int slot = slotFor(bytes, from, to, requests);
+        if (slot >= 0) {
+            Entry entry = entry(slot);
+            entry.requests += requests;
+            entry.errors += errors;
+            entry.seconds += seconds;
+            strengths[slot] += requests;
+        }
     }
 
-    /** Forgets the rarest values if there are too many, and returns whether it did. */
-    boolean prune() {
-        if (counts.size() <= MAX_VALUES) {
-            return false;
-        }
-        long[] ascending = counts.values().stream()
-                .mapToLong(count -> count.requests)
-                .sorted()
-                .toArray();
-        long least = ascending[ascending.length - KEPT_VALUES];
-        counts.values().removeIf(count -> count.requests < least);
-        // Of the values that are equally rare, any may stay.
-        for (var all = counts.values().iterator(); counts.size() > KEPT_VALUES; ) {
-            if (all.next().requests == least) {
-                all.remove();
+    private Entry entry(int slot) {
+        return Objects.requireNonNull(entries[slot]);
+    }
+
+    /** Returns the slot of a value, which may have been another's until now, or -1 if it gets none. */
+    private int slotFor(byte[] bytes, int from, int to, long requests) {
+        checksum.reset();
+        checksum.update(bytes, from, to - from);
+        int hash = (int) checksum.getValue();
+        int first = hash & (SLOTS - 1);
+        int weakest = first;
+        for (int slot = first; slot < first + NEIGHBOURS && strengths[weakest] > 0; slot++) {
+            if (hashes[slot] == hash
+                    && strengths[slot] > 0
+                    && Arrays.equals(entry(slot).text, 0, entry(slot).length, bytes, from, to)) {
+                return slot;
             }
+            weakest = strengths[slot] < strengths[weakest] ? slot : weakest;
         }
-        return true;
+        if (strengths[weakest] == 0) {
+            entries[weakest] = new Entry();
+        } else {
+            overflowed = true;
+        }
+        if (strengths[weakest] > requests) {
+            strengths[weakest] -= requests;
+            return -1;
+        }
+        strengths[weakest] = 0;
+        hashes[weakest] = hash;
+        entry(weakest).restart(bytes, from, to);
+        return weakest;
+    }
+
+    /** Returns whether a count may be too low. */
+    boolean hasOverflowed() {
+        return overflowed;
     }
 
     List<Value> top(int limit) {
-        return counts.entrySet().stream()
-                .map(entry -> new Value(
-                        entry.getKey(), entry.getValue().requests, entry.getValue().errors, entry.getValue().seconds))
-                .sorted(Value.MOST_FIRST)
-                .limit(limit)
-                .toList();
+        List<Value> values = new ArrayList<>();
+        for (Entry entry : entries) {
+            if (entry != null) {
+                values.add(entry.toValue());
+            }
+        }
+        values.sort(Value.MOST_FIRST);
+        return List.copyOf(values.subList(0, Math.min(limit, values.size())));
     }
 }

@@ -166,7 +166,25 @@ final class RequestStoreTest {
 
         assertThat(log.tally(Map.of()).top(1).get(Field.PATH))
                 .extracting(TopValues.Value::value, TopValues.Value::requests)
-                .containsExactly(tuple("/login", 90L));
+.containsExactly(tuple("/login", 90L));
+    }
+
+    @Test
+    void aThousandValuesAreCountedExactlyAndASteadyNewcomerStillGetsIn() {
+        AtomicInteger next = new AtomicInteger();
+        log.send(3_000, visit -> visit.path = "/" + next.incrementAndGet() % 1_000);
+        Tally few = log.tally(Map.of());
+        assertThat(few.isEstimated()).isFalse();
+        assertThat(few.top(1_000).get(Field.PATH)).hasSize(1_000).allMatch(value -> value.requests() == 3);
+
+        log.send(6_000, visit -> visit.path = next.incrementAndGet() % 50 == 0 ? "/steady" : "/once/" + next);
+        // The newest requests are read first, and fill the table with values that are more frequent at first.
+        for (int round = 0; round < 3; round++) {
+            log.pass(Duration.ofHours(1));
+            log.send(9_000, visit -> visit.path = "/later/" + next.incrementAndGet() % 3_000);
+        }
+
+        assertThat(log.tally(Map.of()).top(1).get(Field.PATH).get(0).value()).isEqualTo("/steady");
     }
 
     @Test
