@@ -282,7 +282,7 @@ public final class Exchange {
         trusted = true;
         endpoint = null;
         facts.take(head, resources.requestIds());
-        facts.logged = new LogFilter(false, 0);
+        facts.logged = LogFilter.OFF;
         facts.isPathQuery = from.isPathQuery();
         // The answer decides whether a client is admitted.
         facts.isProtected = true;

@@ -212,12 +212,12 @@ final class FilterRunner extends FilteredRequest {
     }
 
     /**
-     * A ban or a redirect to HTTPS answers a request before it is routed. Its route still decides whether it is logged.
+     * A ban, a bad path or a redirect to HTTPS ends a request before it is routed. Its route still decides whether it is logged.
      */
-    @SuppressWarnings("ReferenceEquality")
     private void selectLogWithoutRouting() {
-        Route found = router.find(head(), stream().listener(), snapshot());
-        facts().isUnrouted = found == null && router.reply() == LocalReply.UNKNOWN_HOST;
+        boolean isRedirected = reply != null && reply.status() / 100 == 3;
+        Route found = snapshot().intendedRoute(stream().listener(), head(), isRedirected);
+        facts().isUnrouted = isRedirected && found == null;
         if (found != null && found.filters() != null) {
             found.filters().selectLog(this);
         }
@@ -305,7 +305,7 @@ final class FilterRunner extends FilteredRequest {
      */
     private boolean passesAsPathQuery(Route found) {
         facts().isPathQuery = true;
-        log(new LogFilter(false, 0));
+        log(LogFilter.OFF);
         reply = found.filters() == null ? null : found.filters().applyRewrites(this);
         String path = rewrittenPath();
         if (path != null) {

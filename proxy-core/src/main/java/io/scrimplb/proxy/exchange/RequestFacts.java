@@ -79,7 +79,7 @@ public final class RequestFacts {
      */
     boolean isPathQuery;
 
-    /** Whether the proxy has answered a request for which there is no route, even if only with a redirect to HTTPS. */
+    /** Whether the request was redirected to HTTPS, where it has no route either. */
     boolean isUnrouted;
 
     /** Whether the response is only for the clients that pass a filter. */

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LogFilter(boolean failures, int percent) implements RequestFilter {
     public static final LogFilter ALL = new LogFilter(true, 100);
+    public static final LogFilter OFF = new LogFilter(false, 0);
 
     @Override
     public void validate() {

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot {
     private final long revision;
     private final RouteTable[] ofClients;
+    private final RouteTable[] ofHttps;
     private final Map<ListenerHandle, CompiledListener> http;
     private final Map<ListenerHandle, Upstream> sessions;
     private final Map<String, Upstream> upstreams;
@@ -77,6 +78,11 @@ public final class Snapshot {
                 .filter(listener -> !listener.getKey().forParents())
                 .map(listener -> listener.getValue().routes())
                 .toArray(RouteTable[]::new);
+        this.ofHttps = http.entrySet().stream()
+                .filter(listener ->
+                        !listener.getKey().forParents() && listener.getValue().tls())
+                .map(listener -> listener.getValue().routes())
+                .toArray(RouteTable[]::new);
         this.sessions = Map.copyOf(sessions);
         this.upstreams = upstreams;
         this.certificates = certificates;
@@ -99,6 +105,19 @@ public final class Snapshot {
     public @Nullable RouteTable routes(ListenerHandle listener) {
         CompiledListener compiled = http.get(listener);
         return compiled == null ? null : compiled.routes();
+    }
+
+    /**
+     * Returns the route that a request is meant for, without checking its path. That may be a route of an HTTPS listener,
+     * because a listener that only redirects has none.
+     */
+    public @Nullable Route intendedRoute(ListenerHandle listener, RequestHead head, boolean isRedirected) {
+        RouteTable own = routes(listener);
+        Route found = own == null ? null : own.match(head);
+        for (int i = 0; found == null && isRedirected && i < ofHttps.length; i++) {
+            found = ofHttps[i].match(head);
+        }
+        return found;
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy.telemetry;
 
-import java.util.Arrays;
-
 /**
  * A latency histogram. Histograms from several endpoints or load balancers can be merged without distorting the
  * percentiles. Not thread-safe.
@@ -71,10 +69,10 @@ public final class LatencyDistribution {
     /** Returns the total number of samples. */
     public long count() {
         long sum = 0;
-for (long count : counts) {
-sum += count;
-}
-return sum;
+        for (long count : counts) {
+            sum += count;
+        }
+        return sum;
     }
 
     /**

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Which requests reach a log although they never reach their application. */
 class LoggedRequestsTest {
     private static final String SECURE = "secure";
-    private static final LogFilter OFF = new LogFilter(false, 0);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -32,14 +31,13 @@ class LoggedRequestsTest {
                 .certificates(TestAuthority.SHARED.ec("a.test"))
                 .upstream("app", endpoint.address())
                 .filters(filters)
-                .route(SpecBuilder.WEB, "a.test", "/", "app")
                 .route(SECURE, "a.test", "/", "app");
     }
 
     @Test
     void anApplicationThatLogsNothingIsNotLoggedByItsRedirectToHttps() throws Exception {
         RecordingAccessLog log = proxy.logged();
-        proxy.start(site(OFF));
+        proxy.start(site(LogFilter.OFF));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/private").status()).isEqualTo(301);
@@ -53,11 +51,12 @@ class LoggedRequestsTest {
         RecordingAccessLog log = proxy.logged();
         proxy.start(SpecBuilder.web()
                 .upstream("app", endpoint.address())
-                .filters(new AllowSpec(List.of("192.0.2.0/24")), OFF)
+                .filters(new AllowSpec(List.of("192.0.2.0/24")), LogFilter.OFF)
                 .route("a.test", "/", "app"));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/private").status()).isEqualTo(403);
+        assertThat(proxy.client().get("a.test", "/private/%00").status()).isEqualTo(400);
         client.get("b.test", "/other");
 
         assertThat(log.next().path()).isEqualTo("/other");

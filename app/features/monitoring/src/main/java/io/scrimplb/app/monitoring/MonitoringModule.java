@@ -46,6 +46,7 @@ import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.platform.config.LoadBalancerConfig;
 import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.platform.metrics.AppMetrics;
@@ -65,6 +66,7 @@ import io.scrimplb.app.roles.balancer.Routing;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Clock;
 import java.time.Duration;
@@ -138,7 +140,11 @@ public final class MonitoringModule implements FeatureModule {
                 balancer.clock());
         var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer::label), requests);
         balancer.setAccessLog(requestLogs);
-        balancer.add(FeatureGroup.ACCESS_LOG, requestLogs);
+        Runnable followDefaults = () -> requests.setLogsByDefault(logsByDefault(balancer));
+        balancer.add(FeatureGroup.ACCESS_LOG, requestLogs, Feature.onOpen(to -> {
+            followDefaults.run();
+            to.onReload(followDefaults);
+        }));
 
         var events = new EventLog(balancer.clock());
         var changes = new ConfigurationChanges(events);
@@ -146,6 +152,7 @@ public final class MonitoringModule implements FeatureModule {
             @Override
             public void documentsChanged(Configuration documents) {
                 changes.accept(documents);
+                followDefaults.run();
             }
 
             @Override
@@ -154,6 +161,12 @@ public final class MonitoringModule implements FeatureModule {
             }
         });
         addReports(balancer, requests, events, changes);
+    }
+
+    private static boolean logsByDefault(BalancerCore balancer) {
+        ApplicationDefaults defaults =
+                balancer.settings().defaults().with(balancer.config().shared());
+        return !defaults.settings().filters().contains(LogFilter.OFF);
     }
 
     private static Optional<String> undoPath(BalancerCore balancer, String revision, Caller caller) {

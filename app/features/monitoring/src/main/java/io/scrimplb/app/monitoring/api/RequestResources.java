@@ -27,6 +27,10 @@ import java.util.Optional;
 public final class RequestResources {
     private static final int USUAL_REQUESTS = 100;
     private static final int MAX_TROUBLED_REQUESTS = 200;
+
+    /** The status of an application lists these, and should neither read the whole log nor show what is long past. */
+    private static final int TROUBLE_SECONDS = 86_400;
+
     private static final int USUAL_VALUES = 10;
     private static final int MAX_VALUES = 100;
     private static final int MAX_EVENTS = 200;
@@ -53,7 +57,8 @@ public final class RequestResources {
     private JsonNode troubled(AdminRequest request) throws RequestRefusedException {
         String application = Readings.text(request, "application");
         return fleet.read(
-                FleetPart.REQUESTS, Json.text(LogQuery.newest(Scope.TROUBLE, application, 0, MAX_TROUBLED_REQUESTS)));
+                FleetPart.REQUESTS,
+                Json.text(LogQuery.newest(Scope.TROUBLE, application, TROUBLE_SECONDS, MAX_TROUBLED_REQUESTS)));
     }
 
     private JsonNode log(AdminRequest request) throws RequestRefusedException {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.Collections;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.monitoring.requests.Field;
 import io.scrimplb.app.monitoring.requests.Listing;
@@ -20,6 +19,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

@@ -43,7 +43,7 @@ final class Block {
 
     static final int MAX_REQUESTS = BYTES / REQUEST_BYTES;
 
-private final byte[] bytes;
+    private final byte[] bytes;
     private final int length;
     private final long baseMillis;
 
@@ -53,13 +53,13 @@ private final byte[] bytes;
     /** The position after the previous request. */
     private int previousEnd;
 
-private Kind kind = Kind.ALL.get(0);
+    private Kind kind = Kind.ALL.get(0);
 
     private int next = HEADER_BYTES;
 
     private Block(byte[] bytes, int length) {
         this.bytes = bytes;
-        
+
         this.length = length;
         this.baseMillis = ByteBuffer.wrap(bytes).getLong(BASE);
     }
@@ -91,7 +91,7 @@ private Kind kind = Kind.ALL.get(0);
             return false;
         }
         request = next;
-kind = Kind.ALL.get(bytes[request] - FIRST_KIND);
+        kind = Kind.ALL.get(bytes[request] - FIRST_KIND);
         next += REQUEST_BYTES;
         // A power failure can leave a request whose second half is zeros.
         return weight() > 0 && position(Field.STATUS) > 0;
@@ -177,7 +177,6 @@ kind = Kind.ALL.get(bytes[request] - FIRST_KIND);
 
     SampledRequest request() {
         List<String> texts = Field.ALL.stream().map(this::text).toList();
-        return new SampledRequest(
-                endMillis(), intAt(request + TOTAL), responseSeconds(), kind(), weight(), texts);
+        return new SampledRequest(endMillis(), intAt(request + TOTAL), responseSeconds(), kind(), weight(), texts);
     }
 }

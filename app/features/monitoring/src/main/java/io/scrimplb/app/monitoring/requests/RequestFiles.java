@@ -148,9 +148,12 @@ final class RequestFiles {
         }
     }
 
-    /** Reads the blocks of a file, unless it has just been deleted. Damaged blocks are skipped. */
-    void read(Span span, boolean newestFirst, BlockReader reader) throws IOException {
-        byte[] bytes = new byte[Block.BYTES];
+    /**
+     * Reads the blocks of a file, unless it has just been deleted. Damaged blocks are skipped.
+     *
+     * @param bytes a buffer of {@link Block#BYTES}
+     */
+    void read(Span span, boolean newestFirst, byte[] bytes, BlockReader reader) throws IOException {
         try (FileChannel file = FileChannel.open(path(span))) {
             int count = blocks(file.size());
             for (int i = 0; i < count; i++) {

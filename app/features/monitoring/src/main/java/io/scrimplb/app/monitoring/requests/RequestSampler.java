@@ -76,7 +76,9 @@ final class RequestSampler {
 
         @Override
         public void write(AccessRecord accessRecord) {
-            replaceHeld(SampledRequest.of(accessRecord, kind, labels));
+            boolean hasNoSetting = accessRecord.application() == null || accessRecord.path() == null;
+            Kind stored = hasNoSetting && !logsByDefault ? new Kind(kind.severity(), false) : kind;
+            replaceHeld(SampledRequest.of(accessRecord, stored, labels));
         }
 
         synchronized void replaceHeld(@Nullable SampledRequest next) {
@@ -99,6 +101,7 @@ final class RequestSampler {
     private final Map<RequestSeverity, Map<String, Lane>> unlisted = lanesBySeverity();
     private final Queue<Lane> holding = new ConcurrentLinkedQueue<>();
     private volatile long intervalNanos = INTERVAL_NANOS;
+    private volatile boolean logsByDefault = true;
 
     /**
      * @param sink receives the samples on event loops, and must not block
@@ -133,6 +136,10 @@ final class RequestSampler {
             lane = lanes.computeIfAbsent(name, first -> new Lane(new Kind(severity, chosen)));
         }
         return lane.acceptsSample() ? lane : null;
+    }
+
+    void setLogsByDefault(boolean logs) {
+        logsByDefault = logs;
     }
 
     /** Passes on the samples that are held back, and shares the total allowance among the lanes that were in use. */

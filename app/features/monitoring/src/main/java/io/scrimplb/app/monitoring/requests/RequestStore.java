@@ -103,6 +103,14 @@ public final class RequestStore {
         return sampler;
     }
 
+    /**
+     * Sets whether to list what has no {@code log-requests} of its own: raw connections, and requests that no application
+     * gets. Otherwise they are only counted.
+     */
+    public void setLogsByDefault(boolean logs) {
+        sampler.setLogsByDefault(logs);
+    }
+
     List<Problem> problems() {
         return problems.get();
     }
@@ -248,11 +256,12 @@ public final class RequestStore {
                 collector.add(block, selection);
             }
         }
+        byte[] buffer = new byte[Block.BYTES];
         LongSupplier cutoff = () -> Math.max(selection.sinceMillis(), collector.cutoffMillis());
         try {
             for (Span file : newestFirst(files.list())) {
                 if (file.overlaps(cutoff.getAsLong(), selection.untilMillis())) {
-                    files.read(file, true, block -> {
+                    files.read(file, true, buffer, block -> {
                         if (!inMemory.contains(block.id())) {
                             collector.add(block, selection);
                         }

@@ -82,7 +82,7 @@ public record SampledRequest(
             case USER -> from.user();
             case USER_AGENT -> Objects.requireNonNullElse(from.userAgent(), "-");
             case REFERRER ->
-                referrer == null ? null : StoredText.withoutCredentials(StoredText.withoutParameters(referrer));
+                referrer == null ? null : StoredText.withoutParameters(StoredText.withoutCredentials(referrer));
             case ENDPOINT -> endpoint == null ? null : AddressText.of(endpoint);
             case LABEL -> endpoint == null ? null : labels.apply(AddressText.of(endpoint));
             case REQUEST_ID -> from.requestId();

@@ -11,7 +11,7 @@ final class StoredText {
     /** Maximum length in UTF-8, because a {@link Block} stores the length in one byte. */
     static final int MAX_BYTES = 255;
 
-    private static final Pattern USER_INFO = Pattern.compile("^([^/]*//)?[^/]*@");
+    private static final Pattern USER_INFO = Pattern.compile("^([^/?#]*//)?[^/?#]*@");
 
     private StoredText() {}
 

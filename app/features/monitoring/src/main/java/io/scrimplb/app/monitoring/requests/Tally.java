@@ -7,7 +7,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Adds up the requests of a period: by time step, and by the values of their fields. Not thread-safe. */
 public final class Tally implements Collector {
@@ -108,7 +107,13 @@ public final class Tally implements Collector {
         for (int i = 0; i < texts; i++) {
             int position = positions[i];
             if (position > 0) {
-                top.add(block.bytes(), position + 1, position + 1 + block.length(position), textWeights[i], textFailures[i], textSeconds[i]);
+                top.add(
+                        block.bytes(),
+                        position + 1,
+                        position + 1 + block.length(position),
+                        textWeights[i],
+                        textFailures[i],
+                        textSeconds[i]);
             }
         }
     }

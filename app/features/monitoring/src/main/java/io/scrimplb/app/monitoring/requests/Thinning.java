@@ -95,10 +95,11 @@ final class Thinning {
     /** Rewrites a file with about the given size. Blocks. */
     static void shrink(RequestFiles files, Span file, long maxBytes) throws IOException {
         Thinning thinning = new Thinning(file);
-        files.read(file, false, thinning::count);
+        byte[] buffer = new byte[Block.BYTES];
+        files.read(file, false, buffer, thinning::count);
         thinning.plan(maxBytes);
         files.replace(file, sink -> {
-            files.read(file, false, from -> thinning.copy(from, sink));
+            files.read(file, false, buffer, from -> thinning.copy(from, sink));
             sink.write(thinning.block);
         });
     }

@@ -1,13 +1,14 @@
 package io.scrimplb.app.monitoring.requests;
 
-import java.util.zip.CRC32C;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Finds the most frequent values of one field in a table of fixed size, without creating an object for each value. The
  * counts are exact while the table has room. After that, a new value wears down the weakest of its neighbours, and takes

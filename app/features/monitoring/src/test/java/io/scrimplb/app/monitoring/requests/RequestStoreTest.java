@@ -57,7 +57,7 @@ final class RequestStoreTest {
     void theFilesArePrivateAndHoldNoQueryOrCredentials() throws IOException {
         log.send(1, visit -> {
             visit.path = "/cart;jsessionid=secret?token=secret";
-            visit.referrer = "https://anna:secret@other.test/@page?q=secret#secret";
+            visit.referrer = "https://anna:secret;secret@other.test/@page?q=secret#secret";
         });
         log.pass(SECOND);
 
@@ -92,6 +92,16 @@ final class RequestStoreTest {
         assertThat(log.paths()).isEmpty();
         assertThat(log.count(Map.of(Field.APPLICATION, "blog"))).isEqualTo(3);
         assertThat(log.stored()).doesNotContain("/private", "203.0.113.9", "curl");
+    }
+
+    @Test
+    void ifNothingIsLoggedByDefaultUnroutedRequestsAreOnlyCountedToo() throws IOException {
+        log.store.setLogsByDefault(false);
+        unrouted("198.51.100.1", "blgo.test");
+        visit("/of-an-application-that-logs");
+
+        assertThat(log.count(Map.of())).isEqualTo(2);
+        assertThat(log.stored()).contains("/of-an-application-that-logs").doesNotContain("198.51.100.1", "blgo");
     }
 
     @Test
@@ -166,7 +176,7 @@ final class RequestStoreTest {
 
         assertThat(log.tally(Map.of()).top(1).get(Field.PATH))
                 .extracting(TopValues.Value::value, TopValues.Value::requests)
-.containsExactly(tuple("/login", 90L));
+                .containsExactly(tuple("/login", 90L));
     }
 
     @Test

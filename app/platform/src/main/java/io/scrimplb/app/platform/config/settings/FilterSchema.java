@@ -136,7 +136,7 @@ public final class FilterSchema {
             new ScalarType<>("all | errors | off | percentage", List.of("all", "errors", "off"), text -> switch (text) {
                 case "all" -> LogFilter.ALL;
                 case "errors" -> new LogFilter(true, 0);
-                case "off" -> new LogFilter(false, 0);
+                case "off" -> LogFilter.OFF;
                 default -> {
                     if (text.endsWith("%")) {
                         yield new LogFilter(true, ScalarTypes.PERCENT.parse(text));

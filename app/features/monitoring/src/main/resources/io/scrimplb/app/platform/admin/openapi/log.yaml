@@ -10,7 +10,7 @@ paths:
         - {$ref: "#/components/parameters/LogApplication"}
       responses:
         "200":
-          description: At most 200 requests
+          description: At most 200 requests of the last 24 hours
           content:
             application/json: {schema: {$ref: "#/components/schemas/RequestList"}}
   /api/v1/log:
