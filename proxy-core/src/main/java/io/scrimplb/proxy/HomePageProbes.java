@@ -14,11 +14,11 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -30,28 +30,22 @@ final class HomePageProbes {
     /** One prompt answer makes a round good, so it is enough to ask the most promising endpoints. */
     private static final int MAX_ASKED = 3;
 
-    /** Longer than a round, whose end cancels the request. */
-    private static final Duration TIMEOUT = Responsiveness.ROUND.multipliedBy(2);
+    /** Longer than the rounds after which the request is cancelled. */
+    private static final Duration TIMEOUT = Responsiveness.ROUND.multipliedBy(2L * Responsiveness.HOME_PAGE_ROUNDS);
 
     /** Not the path of the health check, which often keeps working while the real pages hang. */
     private static final HealthCheckSpec HOME_PAGE = new HealthCheckSpec(
             Optional.of("/"), Optional.empty(), List.of(new StatusRange(100, 999)), TIMEOUT, TIMEOUT, 1, 1);
 
-    private static final class Round {
-        private final long endNanos;
-        private final List<HealthRequest> requests = new ArrayList<>();
-        private boolean serves;
-
-        Round(long endNanos) {
-            this.endNanos = endNanos;
-        }
-    }
-
     private final EventLoops loops;
     private final Loop loop;
     private final ProxyContext context;
     private final Supplier<CompiledSpec> current;
-    private final Map<Responsiveness, Round> rounds = new IdentityHashMap<>();
+
+    /** When the present round of each watched application ends. */
+    private final Map<Responsiveness, Long> roundEnds = new IdentityHashMap<>();
+
+    private final Map<Responsiveness, List<HealthRequest>> requests = new IdentityHashMap<>();
 
     HomePageProbes(EventLoops loops, ProxyContext context, Supplier<CompiledSpec> current) {
         this.loops = loops;
@@ -67,7 +61,7 @@ final class HomePageProbes {
             endRounds(now);
             for (Upstream upstream : context.snapshot().upstreams().values()) {
                 Responsiveness application = upstream.responsiveness();
-                if (application.needsRound(now) && !rounds.containsKey(application)) {
+                if (application.needsRound() && !roundEnds.containsKey(application)) {
                     beginRound(upstream, now);
                 }
             }
@@ -75,15 +69,30 @@ final class HomePageProbes {
     }
 
     private void endRounds(long nowNanos) {
-        rounds.entrySet().removeIf(entry -> {
-            Round round = entry.getValue();
-            boolean over = nowNanos - round.endNanos >= 0;
+        roundEnds.entrySet().removeIf(round -> {
+            boolean over = nowNanos - round.getValue() >= 0;
             if (over) {
-                round.requests.forEach(HealthRequest::abort);
-                entry.getKey().endRound(round.serves, nowNanos);
+                round.getKey().endRound();
             }
             return over;
         });
+        // Nothing begins another round for an application that was removed.
+        for (Responsiveness application : List.copyOf(requests.keySet())) {
+            if (!roundEnds.containsKey(application) && !(application.awaitsHomePage() && isPresent(application))) {
+                cancelRequests(application);
+            }
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private boolean isPresent(Responsiveness application) {
+        return context.snapshot().upstreams().values().stream()
+                .anyMatch(upstream -> upstream.responsiveness() == application);
+    }
+
+    private void cancelRequests(Responsiveness application) {
+        Objects.requireNonNullElse(requests.remove(application), List.<HealthRequest>of())
+                .forEach(HealthRequest::abort);
     }
 
     private void beginRound(Upstream upstream, long nowNanos) {
@@ -91,23 +100,26 @@ final class HomePageProbes {
         List<Endpoint> asked = choose(upstream);
         if (asked.isEmpty()) {
             application.reset();
+            cancelRequests(application);
             return;
         }
-        Round round = new Round(nowNanos + Responsiveness.ROUND.toNanos());
-        rounds.put(application, round);
-        application.beginRound();
-        for (Endpoint endpoint : asked) {
-            var target =
-                    new CheckTarget(endpoint, HOME_PAGE, upstream, current.get().filters(upstream.name()));
-            var request = new HealthRequest(loop, target, result -> {
-                if (result.kind() != CheckResult.Kind.LATE) {
-                    application.homePageReturned();
-                    round.serves |= result.kind() == CheckResult.Kind.PASSED && endpoint.fit();
-                }
-            });
-            round.requests.add(request);
-            request.begin(loops);
+        roundEnds.put(application, nowNanos + Responsiveness.ROUND.toNanos());
+        if (application.beginRound()) {
+            List<HealthRequest> begun =
+                    asked.stream().map(endpoint -> request(upstream, endpoint)).toList();
+            requests.put(application, begun);
+            begun.forEach(request -> request.begin(loops));
         }
+    }
+
+    private HealthRequest request(Upstream upstream, Endpoint endpoint) {
+        var target =
+                new CheckTarget(endpoint, HOME_PAGE, upstream, current.get().filters(upstream.name()));
+        return new HealthRequest(loop, target, result -> {
+            if (result.kind() != CheckResult.Kind.LATE) {
+                upstream.responsiveness().homePageReturned(result.kind() == CheckResult.Kind.PASSED && endpoint.fit());
+            }
+        });
     }
 
     /** Returns endpoints that a new visitor could be sent to. */

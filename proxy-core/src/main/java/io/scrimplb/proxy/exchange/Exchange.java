@@ -650,7 +650,7 @@ public final class Exchange {
         if (facts.location.mayChange(head, facts.responseEdits, search.attempt().endpoint())) {
             facts.pipeline(resources).add(facts.location);
         }
-        countIfQuickPage(head);
+        countAnswer(head);
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
             search.attempt().openEnded(head.isEventStream());
@@ -680,14 +680,14 @@ public final class Exchange {
         written();
     }
 
-    /** Static files and errors do not count, because they stay quick when the application behind them is overloaded. */
-    private void countIfQuickPage(ResponseHead head) {
+    /** Quick static files, redirects and errors do not count, because they stay quick when the pages behind them hang. */
+    private void countAnswer(ResponseHead head) {
         Responsiveness application = accounting.responsiveness();
-        if (application != null
-                && application.awaitsHomePage()
-                && !wait.isLong()
-                && head.status < 300
-                && !head.hasLastModified()) {
+        if (wait.isLong()) {
+            if (head.status < 500) {
+                wait.markAnswered();
+            }
+        } else if (application != null && application.isWatched() && head.status < 300 && !head.hasLastModified()) {
             application.countQuickPage(accounting.path());
         }
     }
@@ -955,12 +955,17 @@ public final class Exchange {
     /** Measures how long the visitor has been waiting for the application. The time of an upload does not count. */
     private void trackWait(long nowNanos) {
         Responsiveness application = accounting.responsiveness();
-        if (application == null || progress.responseStarted() || held != null || awaitsBody) {
+        if (application == null || progress.responseStarted() || held != null || awaitsBody || facts.wantsEvents) {
             return;
         }
         EndpointStream to = endpoint;
         if (to == null || request.done() || !to.isWritable()) {
-            wait.sweep(application, search.attempt().isWaiting(), nowNanos);
+            wait.sweep(
+                    application,
+                    accounting.clientAddress(),
+                    facts.wantsPage,
+                    search.attempt().isWaiting(),
+                    nowNanos);
             recordIfVisitorFailed();
         } else {
             wait.end();

@@ -137,7 +137,7 @@ public final class ExchangeRecord {
 
     /** Returns the requested path without its query. */
     String path() {
-        return request.path().split("\\?", 2)[0];
+        return request.pathWithoutQuery();
     }
 
     /** Returns the heap used by the parts of the request head that are retained until the exchange ends. */

@@ -90,6 +90,14 @@ final class LoggedRequest {
         return masked(starts ? target : "/" + target);
     }
 
+    String pathWithoutQuery() {
+        int end = methodEnd;
+        while (end < pathEnd && bytes[end] != '?') {
+            end++;
+        }
+        return text(methodEnd, end);
+    }
+
     /**
      * Masks OAuth secrets in a query string, whether the login is handled by the proxy or by the application.
      * Parameters named {@code code} and {@code state} have many other uses, so they are masked only if the URL looks

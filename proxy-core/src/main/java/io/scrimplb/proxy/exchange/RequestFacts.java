@@ -45,6 +45,12 @@ public final class RequestFacts {
 
     public boolean prefersJson;
 
+    /** Whether a browser is loading a page. */
+    boolean wantsPage;
+
+    /** Whether the client asks for server-sent events, whose first byte may come with the first event. */
+    boolean wantsEvents;
+
     /** The changes to make to the request's headers before it is forwarded. */
     final HeaderEdits requestEdits = HeaderEdits.ofRequest();
 
@@ -225,6 +231,8 @@ public final class RequestFacts {
         wantsTrailers = head.wantsTrailers || head.http2;
         expectsContinue = head.expectsContinue && head.hasBody();
         prefersJson = head.prefersJson();
+        wantsPage = head.asksForHtml();
+        wantsEvents = head.acceptsOnlyEvents();
         requestEdits.clear();
         responseEdits.clear();
         maxBodyBytes = Long.MAX_VALUE;

@@ -2,93 +2,135 @@ package io.scrimplb.proxy.health;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether an application is too slow for its visitors. The verdict is only reported, and never affects a request.
  *
- * <p>Waiting requests alone prove nothing, because long polls and reports wait too. So they only start a <i>round</i>, in
- * which the proxy itself requests the home page. A round is <i>late</i> if that page does not arrive and most other pages
- * wait too, or if a visitor is stuck in our queue, which the proxy's own request bypasses.
+ * <p>Waiting requests alone prove nothing, because long polls and reports wait too. So they only make the proxy watch
+ * the application in <i>rounds</i>, and request its home page. A visitor is <i>stranded</i> if it gives up, or if it is a
+ * browser that waits for a page. A round is <i>late</i> in three cases:
  *
- * <p>Any event loop may report requests, and any thread may read the verdict. One thread at a time runs the rounds. Times
- * are {@link System#nanoTime()} values.
+ * <ul>
+ *   <li>Visitors are stranded and hardly any are answered, and either the home page is late too or they are several.
+ *   <li>Neither the home page nor any other page has arrived for half a minute.
+ *   <li>A visitor is stuck in our queue, which the proxy's own request bypasses.
+ * </ul>
+ *
+ * <p>Thread-safe. A quick request to an application that is not being watched takes no lock.
  */
 public final class Responsiveness {
     /** A request that has had no response for this long counts as waiting. */
     public static final Duration LONG_WAIT = Duration.ofSeconds(2);
 
-    /** The time that the home page may take, and that a request may spend in the queue. */
+    /** The time that a page may take, and that a request may spend in the queue. */
     public static final Duration ROUND = Duration.ofSeconds(5);
 
-    /** Three rounds outlast a restart or a garbage collection, and leave time for an alert within the minute. */
+    /** A stranded visitor that has waited this long was not just impatient. */
+    public static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    /** Three rounds outlast a restart or a garbage collection. */
     private static final int LATE_ROUNDS_TO_BEGIN = 3;
 
     private static final int GOOD_ROUNDS_TO_END = 2;
 
+    /** Silence alone makes an application slow after 40 seconds, which is longer than most long polls. */
+    private static final int SILENT_ROUNDS = 6;
+
+    /** The application still works on a request that we abandon, so the next one comes only after this many rounds. */
+    public static final int HOME_PAGE_ROUNDS = 9;
+
     /** Why an application is slow. */
     public enum Slowness {
-        /** Its home page does not arrive. */
+        /** Its visitors get no answer in time. */
         NO_ANSWER,
         /** It answers, but its limit of concurrent requests keeps visitors in the queue. */
         QUEUE
     }
 
-    private final AtomicLong waitsBegun = new AtomicLong();
-    private final AtomicLong waitsEnded = new AtomicLong();
-    private final AtomicInteger quickPages = new AtomicInteger();
-
-    /** The hash of the first path that was answered quickly in this round, or 0. */
-    private final AtomicInteger firstQuickPath = new AtomicInteger();
-
-    private volatile boolean awaitsHomePage;
-    private volatile boolean stuckInQueue;
-    private volatile boolean late;
+    private final StrandedVisitors visitors = new StrandedVisitors();
+    private volatile boolean isWatched;
+    private volatile boolean hasWaited;
     private volatile @Nullable Slowness slowness;
+    private int waiting;
+    private boolean isStuckInQueue;
 
-    /** The number of waits that had ended when the last round began or ended. */
-    private long pastWaits;
+    /** The first path that was answered quickly in this round. */
+    private @Nullable String firstQuickPath;
 
-    private long restsUntilNanos;
-    private boolean rests;
+    private boolean awaitsHomePage;
+    private int homePageRounds;
+    private boolean isHomePageLate;
+    private boolean hasAnsweredMeanwhile;
+
+    /** Whether a fit endpoint has sent the last home page. If not, requests are queued for an outage or a restart. */
+    private boolean serves;
+
+    private int restingRounds;
+    private int silentRounds;
     private int lateRounds;
     private int goodRounds;
 
-    /** Records that a request has reached {@link #LONG_WAIT}. Call {@link #endWait} when it is answered or ends. */
-    public void beginWait() {
-        waitsBegun.incrementAndGet();
+    /** Records that a request has reached {@link #LONG_WAIT}. Call {@link #endWait} when it is answered or its client leaves. */
+    public synchronized void beginWait() {
+        waiting++;
+        hasWaited = true;
     }
 
-    public void endWait() {
-        waitsEnded.incrementAndGet();
+    public synchronized void endWait() {
+        waiting--;
     }
 
     /** Records that a request has spent a whole {@link #ROUND} in the queue, or that its visitor has given up there. */
-    public void markStuckInQueue() {
-        stuckInQueue = true;
+    public synchronized void markStuckInQueue() {
+        isStuckInQueue = true;
     }
 
-    /** Returns whether {@link #countQuickPage} matters now. For a healthy application, that is almost never. */
-    public boolean awaitsHomePage() {
-        return awaitsHomePage;
+    /**
+     * Counts a visitor that has given up, or one round for which a browser has waited.
+     *
+     * @param client tells clients apart
+     * @param wasPatient whether it has waited for {@link #PATIENCE}
+     */
+    public synchronized void countStranded(long client, boolean wasPatient) {
+        visitors.addStranded(client, wasPatient);
+        hasWaited = true;
+    }
+
+    /** Returns whether {@link #countQuickPage} matters now. For a healthy application without long polls, it does not. */
+    public boolean isWatched() {
+        return isWatched;
     }
 
     /**
      * Counts a page that was answered without a long wait. The first path of each round does not count, because a
      * monitor may poll a status page that works while all others hang.
      */
-    public void countQuickPage(String path) {
-        int hash = path.hashCode();
-        if (!firstQuickPath.compareAndSet(0, hash) && firstQuickPath.get() != hash) {
-            quickPages.incrementAndGet();
+    public synchronized void countQuickPage(String path) {
+        if (path.equals("/")) {
+            hasAnsweredMeanwhile = true;
+            isHomePageLate = false;
+        }
+        if (firstQuickPath == null) {
+            firstQuickPath = path;
+        } else if (!firstQuickPath.equals(path)) {
+            countAnswer();
         }
     }
 
-    /** Returns whether the last round was late. A visitor who now gives up waiting has been failed by the application. */
-    public boolean isLate() {
-        return late;
+    /** Counts an answer that has served its visitor, such as that of a long poll. */
+    public synchronized void countAnswer() {
+        visitors.addAnswered();
+        hasAnsweredMeanwhile = true;
+    }
+
+    /** Returns whether the application has failed a visitor who gives up waiting now. */
+    public synchronized boolean isFailingVisitors() {
+        return lateRounds > 0 || strandsVisitors();
+    }
+
+    private boolean strandsVisitors() {
+        return visitors.prevail() && (isHomePageLate || visitors.areCrowd(waiting));
     }
 
     public Optional<Slowness> slowness() {
@@ -96,49 +138,81 @@ public final class Responsiveness {
     }
 
     /** Returns whether to begin a round. A slow application needs no visitors for that, so that it can recover. */
-    public boolean needsRound(long nowNanos) {
-        return late || slowness != null || (waitsBegun.get() > pastWaits && !(rests && nowNanos - restsUntilNanos < 0));
+    public boolean needsRound() {
+        return isWatched || hasWaited;
     }
 
-    public void beginRound() {
-        pastWaits = waitsEnded.get();
-        quickPages.set(0);
-        firstQuickPath.set(0);
-        stuckInQueue = false;
-        awaitsHomePage = true;
+    /** Begins a round, and returns whether to request the home page now. */
+    public synchronized boolean beginRound() {
+        boolean asks = !awaitsHomePage && restingRounds == 0 && (hasWaited || silentRounds > 0);
+        isWatched = true;
+        hasWaited = waiting > 0;
+        firstQuickPath = null;
+        isStuckInQueue = false;
+        restingRounds = Math.max(0, restingRounds - 1);
+        if (asks) {
+            awaitsHomePage = true;
+            homePageRounds = 0;
+            hasAnsweredMeanwhile = false;
+        }
+        return asks;
+    }
+
+    public synchronized boolean awaitsHomePage() {
+        return awaitsHomePage;
     }
 
     /**
-     * Records that the request for the home page has had a result. A refusal or an error is a result too, because other
+     * Records that a request for the home page has had a result. A refusal or an error is a result too, because other
      * mechanisms report those.
+     *
+     * @param isServed whether a fit endpoint has answered
      */
-    public void homePageReturned() {
-        awaitsHomePage = false;
+    public synchronized void homePageReturned(boolean isServed) {
+        serves = isServed || (serves && !awaitsHomePage);
+        if (awaitsHomePage) {
+            awaitsHomePage = false;
+            isHomePageLate = isServed && homePageRounds > 0;
+            silentRounds = 0;
+            // Our own requests must not keep a weak application busy, nor be the reason why its visitors wait.
+            restingRounds = 1 + homePageRounds;
+        }
     }
 
-    /** @param serves whether a fit endpoint has answered. If none has, requests are queued for an outage or a restart */
-    public void endRound(boolean serves, long nowNanos) {
-        boolean unanswered = awaitsHomePage && quickPages.get() <= waitsBegun.get() - pastWaits;
-        awaitsHomePage = false;
-        pastWaits = waitsEnded.get();
-        late = unanswered || (serves && stuckInQueue);
-        lateRounds = late ? lateRounds + 1 : 0;
-        goodRounds = late ? 0 : goodRounds + 1;
+    public synchronized void endRound() {
+        if (awaitsHomePage) {
+            homePageRounds++;
+            awaitsHomePage = homePageRounds < HOME_PAGE_ROUNDS;
+            isHomePageLate |= homePageRounds == 1;
+            silentRounds = hasAnsweredMeanwhile ? 0 : silentRounds + 1;
+        } else if (!hasWaited) {
+            // The home page has arrived, however late, and nobody has waited in this round.
+            isHomePageLate = false;
+        }
+        boolean isUnanswered = strandsVisitors() || silentRounds >= SILENT_ROUNDS;
+        boolean isLate = isUnanswered || (serves && isStuckInQueue);
+        lateRounds = isLate ? lateRounds + 1 : 0;
+        goodRounds = isLate ? 0 : goodRounds + 1;
         if (lateRounds == LATE_ROUNDS_TO_BEGIN) {
-            slowness = unanswered ? Slowness.NO_ANSWER : Slowness.QUEUE;
+            slowness = isUnanswered ? Slowness.NO_ANSWER : Slowness.QUEUE;
         } else if (goodRounds == GOOD_ROUNDS_TO_END) {
             slowness = null;
         }
-        // A site with long polls always has waiting requests, so halve the number of requests that we add.
-        rests = true;
-        restsUntilNanos = nowNanos + ROUND.toNanos();
+        visitors.fade();
+        isWatched = isLate || slowness != null || awaitsHomePage || restingRounds > 0 || !visitors.isEmpty();
     }
 
     /** Drops the verdict, because the application has no endpoint that could be asked. */
-    public void reset() {
-        pastWaits = waitsEnded.get();
-        late = false;
+    public synchronized void reset() {
+        visitors.clear();
+        isWatched = false;
+        hasWaited = waiting > 0;
         slowness = null;
+        awaitsHomePage = false;
+        isHomePageLate = false;
+        serves = false;
+        restingRounds = 0;
+        silentRounds = 0;
         lateRounds = 0;
         goodRounds = 0;
     }

@@ -506,6 +506,12 @@ public final class RequestHead {
                 && Ascii.contains(bytes, lines.valueStart[acceptLine], lines.valueEnd[acceptLine], "text/html");
     }
 
+    /** Whether the client asks for server-sent events. */
+    public boolean acceptsOnlyEvents() {
+        return acceptLine >= 0
+                && Ascii.equals(bytes, lines.valueStart[acceptLine], lines.valueEnd[acceptLine], "text/event-stream");
+    }
+
     /** Whether the client wants errors as JSON. */
     public boolean prefersJson() {
         if (acceptLine < 0) {

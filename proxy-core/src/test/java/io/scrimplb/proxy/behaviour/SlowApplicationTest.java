@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** An application that keeps its visitors waiting is reported, and one with long polls is not. */
@@ -146,7 +147,7 @@ final class SlowApplicationTest {
         startHanging();
         AutoCloseable visitor = visit(way);
 
-        pass(3);
+        pass(8);
         assertThat(slow()).isEmpty();
         pass(1);
         assertThat(slow()).containsExactly(Slowness.NO_ANSWER);
@@ -253,9 +254,99 @@ final class SlowApplicationTest {
         assertThat(log.isEmpty()).isTrue();
     }
 
+    private RawClient visitFrom(int client, String accept) throws IOException {
+        int before = waiting.get();
+        RawClient visitor = proxy.client()
+                .head("GET /wait HTTP/1.1", "Host: a.test", "Accept: " + accept, "X-Forwarded-For: 192.0.2." + client);
+        await().until(() -> waiting.get() > before);
+        return visitor;
+    }
+
+    private List<RawClient> visitBehindAQuickHomePage(int clients, String accept) throws IOException {
+        proxy.start(SpecBuilder.webTo(site.address()).trusted("127.0.0.0/8"));
+        List<RawClient> visitors = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            visitors.add(visitFrom(i % clients, accept));
+        }
+        return visitors;
+    }
+
+    private void passWithQuickHomePage(int rounds) {
+        for (int i = 0; i < rounds; i += 2) {
+            passUntilHomePage();
+            pass(1);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, true", "1, false"})
+    void visitorsWhoGiveUpBehindAQuickHomePageMakeItSlowIfTheyAreSeveral(int clients, boolean isSlow) throws Exception {
+        List<RawClient> visitors = visitBehindAQuickHomePage(clients, "*/*");
+        passWithQuickHomePage(6);
+        assertThat(slow()).isEmpty();
+
+        for (RawClient visitor : visitors) {
+            visitor.reset();
+            log.next();
+        }
+        pass(3);
+
+        assertThat(slow()).hasSize(isSlow ? 1 : 0);
+        assertThat(failedRequests()).isEqualTo(isSlow ? 4 : 0);
+        pass(8);
+        assertThat(slow()).isEmpty();
+    }
+
+    @Test
+    void browsersThatWaitForPagesBehindAQuickHomePageMakeItSlow() throws Exception {
+        visitBehindAQuickHomePage(3, "text/html,*/*");
+
+        passWithQuickHomePage(6);
+
+        assertThat(slow()).containsExactly(Slowness.NO_ANSWER);
+    }
+
+    @Test
+    void anApplicationThatHoldsEveryRequestIsNotSlowWhileItAnswersThem() throws Exception {
+        startHanging();
+        RawClient poll = visit();
+        pass(6);
+        release();
+        assertThat(poll.response().status()).isEqualTo(200);
+
+        for (int i = 0; i < 30; i++) {
+            pass(1);
+            assertThat(slow()).isEmpty();
+        }
+        assertThat(site.requests()).as("the poll, and one request of our own").isEqualTo(2);
+    }
+
+    @Test
+    void anEventStreamThatBeginsLateDoesNotCountAsWaiting() throws Exception {
+        startHanging();
+        visitFrom(1, "text/event-stream");
+
+        pass(12);
+
+        assertThat(slow()).isEmpty();
+        assertThat(site.requests()).isEqualTo(1);
+    }
+
+    @Test
+    void aHangingApplicationGetsOnlyOneRequestOfOurOwnAtATime() throws Exception {
+        startHanging();
+        visit();
+
+        pass(Responsiveness.HOME_PAGE_ROUNDS);
+        await().until(() -> site.requests() == 2);
+        pass(1);
+
+        await().until(() -> site.requests() == 3);
+    }
+
     private void passWithRequestsFor(String... targets) throws IOException {
         RawClient browser = proxy.client();
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < 12; i++) {
             pass(1);
             for (String target : targets) {
                 assertThat(browser.get("a.test", target).status()).isEqualTo(200);
@@ -309,8 +400,9 @@ final class SlowApplicationTest {
         RawClient queued = proxy.client().head("GET /a HTTP/1.1", "Host: a.test");
         proxy.awaitQueued();
 
-        for (int i = 0; i < 4; i++) {
+        for (int i = 0; i < 3; i++) {
             passUntilHomePage();
+            pass(1);
         }
         assertThat(slow()).containsExactly(Slowness.QUEUE);
         queued.close();

@@ -66,7 +66,8 @@ class LogsIT {
     @Test
     void afterARestartTheSummaryShowsWhoCausedTheFailuresAndTheBackupHasNoRequests() throws Exception {
         Site site = new Site(rig, directory);
-        Site.Balancer first = site.balancer();
+        Site.Balancer first = site.balancer(config -> config.withObject("/load-balancer-config")
+                .put("state-dir", directory.resolve("state").toString()));
         TestEndpoint failing = rig.closing(TestEndpoint.of((request, in, out) ->
                 out.write("HTTP/1.1 500 Broken\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII))));
         site.embeddedBackend("blog", failing.port(), "blog.test", port);

@@ -57,11 +57,12 @@ class SlowSitesIT {
     }
 
     private List<Socket> visit(String name, String target, int visitors) throws IOException {
+        String accept = target.equals("/poll") ? "*/*" : "text/html";
         List<Socket> sockets = new ArrayList<>();
         for (int i = 0; i < visitors; i++) {
             Socket socket = rig.closing(new Socket(InetAddress.getLoopbackAddress(), port));
             socket.getOutputStream()
-                    .write(("GET " + target + " HTTP/1.1\r\nHost: " + name + ".test\r\n\r\n")
+                    .write(("GET " + target + " HTTP/1.1\r\nHost: " + name + ".test\r\nAccept: " + accept + "\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
             sockets.add(socket);
         }
@@ -119,7 +120,7 @@ class SlowSitesIT {
                             .get("/api/v1/usage?application=hanging")
                             .body());
             return usage.findValues("availability").stream().anyMatch(share -> share.asDouble(1) < 1)
-                    && balancer.admin().get("/api/v1/events").body().contains("home page does not arrive");
+                    && balancer.admin().get("/api/v1/events").body().contains("hardly any are answered");
         });
 
         repaired.complete(null);

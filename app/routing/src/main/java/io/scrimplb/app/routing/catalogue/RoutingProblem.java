@@ -210,7 +210,7 @@ public enum RoutingProblem implements ProblemCode {
     APPLICATION_SLOW(error(
                     Subject.APPLICATION,
                     "{name} hangs or is too slow",
-                    "Visitors wait for responses, and the home page does not arrive within 5 seconds.",
+                    "Visitors wait for responses or give up, and hardly any are answered in time.",
                     "Check its load and its database, or restart it. 'scrimp logs {name}' shows the requests.")
             .withCondition(Problem.SLOW)),
     QUEUE_TOO_SLOW(error(

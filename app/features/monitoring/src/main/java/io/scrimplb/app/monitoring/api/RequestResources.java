@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -104,7 +105,7 @@ public final class RequestResources {
                 throw new RequestRefusedException(403, "only operators may look for a " + field.label());
             }
             if (!value.isEmpty()) {
-                values.put(field, value);
+                values.put(field, field == Field.HOST ? value.toLowerCase(Locale.ROOT) : value);
             }
         }
         String filter = Readings.text(request, "filter").strip();

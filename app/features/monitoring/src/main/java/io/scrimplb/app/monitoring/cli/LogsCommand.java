@@ -81,7 +81,7 @@ public final class LogsCommand {
     private final Map<Field, Supplier<Optional<String>>> values = new EnumMap<>(Field.class);
     private final Supplier<Optional<Integer>> lines;
 
-    private final Set<String> seen = new LinkedHashSet<>();
+    private final Set<Long> seen = new LinkedHashSet<>();
     private String trouble = "";
 
     public LogsCommand(CommandContext context) {
@@ -183,12 +183,6 @@ public final class LogsCommand {
         }
         context.out().flush();
         warnOfMissing(events.unanswered());
-        sums.begins()
-                .filter(sums.since()::isBefore)
-                .ifPresent(time -> context.printHint("The request log begins at " + PeriodOptions.text(time) + "."));
-        if (sums.estimated()) {
-            context.printHint("There were too many requests to keep all, so the top lists are estimates.");
-        }
     }
 
     private void showPast(ProcessApi process, String query) {
@@ -230,7 +224,7 @@ public final class LogsCommand {
         return errors.getAsBoolean()
                 ? "No request has failed."
                 : (unrouted.getAsBoolean() ? "No unrouted requests" : "No requests")
-                        + " yet. Use -f to wait for new requests.";
+                        + " yet, or log-requests excludes them. Use -f to wait for new requests.";
     }
 
     private void follow(ProcessApi process, String query, long firstNanos) throws InterruptedException {
@@ -256,7 +250,8 @@ public final class LogsCommand {
         warnOfMissing(answer.unanswered());
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
-            if (seen.add(request.loadBalancer() + " " + request.serial())) {
+            // Each process begins its serial numbers at random, and a load balancer's name may change at a replacement.
+            if (seen.add(request.serial())) {
                 fresh.add(request);
             }
         }

@@ -30,6 +30,15 @@ final class SummaryText {
             }
         }
         lines.add(totals(summary));
+        if (summary.begins().isEmpty()) {
+            lines.add("The request log is empty, so nothing is known about earlier requests.");
+        }
+        summary.begins()
+                .filter(summary.since()::isBefore)
+                .ifPresent(time -> lines.add("The request log begins at " + PeriodOptions.text(time) + "."));
+        if (summary.estimated()) {
+            lines.add("There were too many requests to keep all, so the top lists are estimates.");
+        }
         return lines;
     }
 

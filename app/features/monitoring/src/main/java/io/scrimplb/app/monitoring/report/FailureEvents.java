@@ -118,7 +118,7 @@ public final class FailureEvents {
         return percent == 100 ? "all requests are failing" : percent + " % of requests are failing";
     }
 
-    private static String text(Duration time) {
+    static String text(Duration time) {
         return time.toMinutes() < 2 ? time.toSeconds() + " s" : time.toMinutes() + " min";
     }
 

@@ -136,7 +136,7 @@ public final class FleetMonitor implements Feature {
                     .forEach(self -> events.add(ClusterEvent.info(
                             "load-balancer-started",
                             ClusterEvent.Target.of(self),
-                            "started with version " + now.version())));
+                            "started with version " + now.version() + downtimeText())));
         } else {
             StatusChanges.between(last, now).forEach(events::add);
         }
@@ -172,5 +172,11 @@ public final class FleetMonitor implements Feature {
         leave();
         sampling = false;
         worker.close();
+    }
+
+    private String downtimeText() {
+        return saved.timeSincePreviousRun()
+                .map(time -> ", after it was not running for about " + FailureEvents.text(time))
+                .orElse("");
     }
 }

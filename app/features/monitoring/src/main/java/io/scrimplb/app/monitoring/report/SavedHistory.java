@@ -7,9 +7,11 @@ import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,7 @@ public final class SavedHistory {
     private long savedEvents;
     private State state = State.CLOSED;
     private boolean sampled;
+    private Optional<Instant> lastRunning = Optional.empty();
 
     /**
      * @param replacing whether this process is taking over from a running process, in which case the restart does not
@@ -82,8 +85,17 @@ public final class SavedHistory {
         eventFile.load(events::read);
         if (replacing) {
             history.ledger().markHandover();
+        } else {
+            lastRunning = history.ledger().lastObserved();
         }
         state = State.OPEN;
+    }
+
+    /** Returns about how long ago the previous process stopped or crashed, unless this one has replaced it. */
+    synchronized Optional<Duration> timeSincePreviousRun() {
+        return lastRunning
+                .map(time -> Duration.between(time, history.clock().instant()))
+                .filter(time -> !time.isNegative());
     }
 
     /** Saves the files that are due. Call this after each sample. */

@@ -6,6 +6,7 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -276,6 +278,11 @@ final class UsageLedger {
             }
             account.series[span.ordinal()] = unpacked.pack();
         }
+    }
+
+    /** Returns when uptime was last updated, by this process or by the one whose files were read. */
+    synchronized Optional<Instant> lastObserved() {
+        return Optional.of(observedMillis).filter(millis -> millis > 0).map(Instant::ofEpochMilli);
     }
 
     /** Records that this process started through a handover, so the restart caused no downtime. */

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +67,7 @@ public record SampledRequest(
 
     private static @Nullable String text(Field field, AccessRecord from, UnaryOperator<String> labels) {
         String path = from.path();
+        String host = from.host();
         String referrer = from.referer();
         InetSocketAddress endpoint = from.backend();
         boolean encrypted = from.tls() != null;
@@ -73,7 +75,7 @@ public record SampledRequest(
             case APPLICATION -> from.application();
             case METHOD -> path == null ? from.protocol() : from.method();
             case SCHEME -> path == null ? null : encrypted ? "https://" : "http://";
-            case HOST -> from.host();
+            case HOST -> host == null ? null : host.toLowerCase(Locale.ROOT);
             case PORT -> path != null && from.port() == (encrypted ? 443 : 80) ? null : ":" + from.port();
             case PATH -> path == null ? null : StoredText.withoutParameters(path);
             case STATUS -> Integer.toString(from.status());

@@ -39,6 +39,20 @@ final class SavedHistoryTest {
     @TempDir
     Path directory;
 
+    @Test
+    void aProcessKnowsSinceWhenNoneHasRunUnlessItReplacesOne() {
+        Run first = new Run(false);
+        assertThat(first.saved.timeSincePreviousRun()).isEmpty();
+        first.live(0, 60).kill();
+
+        Run second = new Run(false);
+        second.balancer.clock.advance(Duration.ofMinutes(5));
+        assertThat(second.saved.timeSincePreviousRun()).contains(Duration.ofMinutes(4));
+        second.release();
+
+        assertThat(new Run(true).saved.timeSincePreviousRun()).isEmpty();
+    }
+
     /** A load balancer's process. Its files are written when it samples or ends. */
     private final class Run {
         private final MonitoredBalancer balancer = new MonitoredBalancer(new SimulatedNetwork(), "lb", NEVER);

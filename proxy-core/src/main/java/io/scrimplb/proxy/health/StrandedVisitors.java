@@ -1,0 +1,73 @@
+package io.scrimplb.proxy.health;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Compares the visitors whom an application has recently left without an answer with those whom it has answered. Older
+ * counts fade with each round. Not thread-safe.
+ */
+final class StrandedVisitors {
+    private static final double FADING = 0.75;
+
+    /** All is forgotten after this many rounds without a stranded visitor. An alert has been sent by then. */
+    private static final int CALM_ROUNDS = 8;
+
+    /** "Hardly any" is at most one in five. */
+    private static final int RARITY = 4;
+
+    /** With fewer clients, one of them may just be impatient or hostile. */
+    private static final int CROWD = 3;
+
+    private final Set<Long> patientClients = new HashSet<>();
+    private double stranded;
+    private double answered;
+    private int calmRounds;
+
+    void addStranded(long client, boolean wasPatient) {
+        stranded++;
+        calmRounds = 0;
+        if (wasPatient && patientClients.size() < CROWD) {
+            patientClients.add(client);
+        }
+    }
+
+    void addAnswered() {
+        if (stranded > 0) {
+            answered++;
+        }
+    }
+
+    boolean isEmpty() {
+        return stranded == 0;
+    }
+
+    /** Returns whether visitors are stranded, and hardly any are answered. */
+    boolean prevail() {
+        return stranded > 0 && answered * RARITY <= stranded;
+    }
+
+    /**
+     * Returns whether several patient clients are stranded.
+     *
+     * @param waiting the requests that still wait. Among many long polls, a few closed tabs mean nothing
+     */
+    boolean areCrowd(int waiting) {
+        return patientClients.size() == CROWD && stranded * RARITY >= waiting;
+    }
+
+    void fade() {
+        boolean matters = prevail() && ++calmRounds < CALM_ROUNDS;
+        stranded *= FADING;
+        answered *= FADING;
+        if (!matters) {
+            clear();
+        }
+    }
+
+    void clear() {
+        stranded = 0;
+        answered = 0;
+        patientClients.clear();
+    }
+}
