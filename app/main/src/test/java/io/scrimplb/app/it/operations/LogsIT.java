@@ -77,6 +77,9 @@ class LogsIT {
         for (int i = 0; i < 20; i++) {
             send(SCANNER, "GET /search?q=secret HTTP/1.1\r\nUser-Agent: Crawler/1.0", "blog.test");
         }
+        Waiting.until(
+                "its start is an event",
+                () -> first.admin().get("/api/v1/events").body().contains("started"));
         first.process().term();
         first.process().awaitExit();
 
@@ -94,9 +97,10 @@ class LogsIT {
                         .run()
                         .stdout())
                 .anyMatch(line -> line.contains(" 500 "))
-                .anyMatch(line -> line.contains("has joined"))
+                .anyMatch(line -> line.contains("started with version"))
                 .noneMatch(line -> line.contains("/search"));
-        assertThat(rig.scrimp("events", admin, "blog").run().stdout()).anyMatch(line -> line.contains("has joined"));
+        assertThat(rig.scrimp("events", admin, "blog").run().stdout())
+                .anyMatch(line -> line.contains("started with version"));
         Path backup = directory.resolve("backup.zip");
         assertThat(rig.scrimp("backup", "-c", first.file().toString(), backup.toString())
                         .run()
