@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param drained the names of the drained applications. A {@link BackendCondition} reports them too, but it arrives
  *     separately, and is neither relayed nor saved
  * @param refusals one line for each definition that the receiver found invalid
+ * @param unread present if the receiver has left out all definitions. It parses them anew for each iteration, so that
+ *     they need no memory
  */
 public record Announcement(
         long revision,
@@ -33,7 +35,8 @@ public record Announcement(
         Optional<Launcher> launcher,
         boolean knowsPublic,
         Set<String> drained,
-        List<String> refusals) {
+        List<String> refusals,
+        Optional<Iterable<Application>> unread) {
     /** The announcement of a backend that has no applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
@@ -59,7 +62,8 @@ public record Announcement(
                 Optional.empty(),
                 false,
                 Set.of(),
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     public Announcement {
@@ -75,7 +79,17 @@ public record Announcement(
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
-                revision, address, same, leaving, mode, programVersion, launcher, knowsPublic, drained, refusals);
+                revision,
+                address,
+                same,
+                leaving,
+                mode,
+                programVersion,
+                launcher,
+                knowsPublic,
+                drained,
+                refusals,
+                unread);
     }
 
     /** Returns a copy with further applications appended. */
@@ -92,7 +106,8 @@ public record Announcement(
                 launcher,
                 knowsPublic,
                 drained,
-                refusals);
+                refusals,
+                unread);
     }
 
     /** Returns a copy that says which version of the program sends it, and how that runs. */
@@ -107,7 +122,8 @@ public record Announcement(
                 Optional.of(sender),
                 true,
                 drained,
-                refusals);
+                refusals,
+                unread);
     }
 
     /** Returns a copy in which the named applications are drained. */
@@ -122,6 +138,7 @@ public record Announcement(
                 launcher,
                 knowsPublic,
                 names,
-                refusals);
+                refusals,
+                unread);
     }
 }

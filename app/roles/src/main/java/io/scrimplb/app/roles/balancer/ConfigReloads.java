@@ -125,7 +125,8 @@ final class ConfigReloads implements Feature {
                 .thenCompose(done -> control.confirm())
                 .handle((status, failure) -> failure == null
                         ? status.problems().stream()
-                                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS)
+                                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS
+                                        || problem.code() == RegistryProblem.PROTECTION_NOT_READ)
                                 .filter(problem ->
                                         isDefinedInFile(problem.subject().name()))
                                 .map(Problem::details)

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,12 +35,22 @@ final class HeapLimit {
     private final Map<String, List<Definition>> admitted;
     private final Map<String, List<Definition>> excess = new TreeMap<>();
 
+    /** The applications that are left out because they might inherit from a machine whose announcement is not read. */
+    private final Set<String> belowUnread = new HashSet<>();
+
     HeapLimit(Collection<Definition> definitions, PlanSettings settings) {
         limitBytes = settings.heapLimitBytes();
         admitted = byName(definitions);
         wantedBytes = admitted.values().stream().mapToLong(HeapLimit::bytesOf).sum();
+        var unseen = new ProtectedHosts(settings.policy().claims().defaults());
+        settings.unreadHosts().forEach(unseen::add);
+        // These come first, so that they take no room from the others.
+        unseen.findHeirs(admitted).forEach(name -> {
+            leaveOut(name);
+            belowUnread.add(name);
+        });
         if (wantedBytes > limitBytes) {
-            leaveOutExcess(new ProtectedHosts(settings.policy().claims().defaults()));
+            leaveOutExcess(unseen);
         }
     }
 
@@ -138,7 +149,9 @@ final class HeapLimit {
     /** Reports one problem for each source, because thousands of problems would need the memory that is lacking. */
     void report(Findings findings) {
         excess().stream()
-                .collect(Collectors.groupingBy(definition -> definition.source().handle()))
+                .collect(Collectors.groupingBy(definition -> List.of(
+                        definition.source().handle(),
+                        belowUnread.contains(definition.application().name()))))
                 .values()
                 .forEach(ofSource -> findings.add(
                         ofSource.get(0),
@@ -149,6 +162,9 @@ final class HeapLimit {
     }
 
     Problem problem(List<String> names) {
+        if (belowUnread.contains(names.get(0))) {
+            return RegistryProblem.PROTECTION_NOT_READ.about(names.get(0), arg("names", Findings.listed(names)));
+        }
         return RegistryProblem.TOO_MANY_APPLICATIONS.about(
                 names.get(0),
                 arg("names", Findings.listed(names)),

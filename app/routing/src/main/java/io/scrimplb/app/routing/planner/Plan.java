@@ -228,7 +228,8 @@ public final class Plan {
     /** Returns why some applications of the source with the given handle do not fit into the memory, if that is so. */
     public List<String> excessOf(String handle) {
         return findings.of(handle).stream()
-                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS)
+                .filter(problem -> problem.code() == RegistryProblem.TOO_MANY_APPLICATIONS
+                        || problem.code() == RegistryProblem.PROTECTION_NOT_READ)
                 .map(Problem::details)
                 .toList();
     }

@@ -69,6 +69,7 @@ public record PlanInputs(List<Definition> definitions, PlanSettings settings, Li
                 unseen.add(fresh);
             }
         }
+        next.settings.unreadHosts().forEach(unseen::add);
         Set<Guard> known = new HashSet<>(guards);
         for (Guard guard : next.guards) {
             if (!known.contains(guard)) {

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param missingDefaults see {@link DefaultsCheck#missing}. An application that lacks one answers its requests with 503
  * @param lostProxies see {@link DefaultsCheck#lostProxies}. An application that admits one of them answers 503
  * @param heapLimitBytes the heap that the served applications may need together; see {@link HeapLimit}
+ * @param unreadHosts the hosts of the protected definitions of machines whose announcements are not read
  */
 public record PlanSettings(
         RegistryPolicy policy,
@@ -28,4 +29,5 @@ public record PlanSettings(
         boolean knowsGuards,
         List<Restriction> missingDefaults,
         List<String> lostProxies,
-        long heapLimitBytes) {}
+        long heapLimitBytes,
+        Set<String> unreadHosts) {}

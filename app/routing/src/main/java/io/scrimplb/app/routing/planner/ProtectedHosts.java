@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * pass their protection on, so whatever might inherit it must not be served. This class judges by hosts alone, and
  * therefore finds more applications than would inherit, but needs little memory.
  */
-final class ProtectedHosts {
+public final class ProtectedHosts {
     private final ApplicationDefaults defaults;
     private final Set<String> hosts = new HashSet<>();
 
@@ -24,6 +24,13 @@ final class ProtectedHosts {
 
     ProtectedHosts(ApplicationDefaults defaults) {
         this.defaults = defaults;
+    }
+
+    /** Returns the hosts of those applications of one source that are protected. */
+    public static Set<String> among(Iterable<Application> applications, Source source, ApplicationDefaults defaults) {
+        var found = new ProtectedHosts(defaults);
+        applications.forEach(application -> found.add(new Definition(application, source)));
+        return Set.copyOf(found.hosts);
     }
 
     /** Returns whether a definition has access filters. One that its source could not read may have some. */

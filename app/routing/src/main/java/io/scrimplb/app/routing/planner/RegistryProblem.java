@@ -194,6 +194,12 @@ public enum RegistryProblem implements ProblemCode {
             "There is no room for {names}. The memory of the load balancer holds about {limit} applications with one"
                     + " domain and one instance each.",
             "Raise limits.memory and restart the load balancer, or remove applications.")),
+    PROTECTION_NOT_READ(error(
+            Subject.APPLICATION,
+            "Some applications wait for protection that is not read",
+            "The load balancer does not serve {names}, which might inherit protection from a machine whose announcement"
+                    + " is not read.",
+            "Raise limits.memory and restart the load balancer, or remove applications.")),
     PROTECTION_UNSETTLED(warning(
             Subject.APPLICATION,
             "The protection of {name} keeps changing",

@@ -5,8 +5,10 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.ProtectedHosts;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.io.UntrustedText;
@@ -19,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +41,15 @@ final class KnownMember {
      */
     private record Absence(Instant since, @Nullable Instant lastSeen, Instant usableUntil) {}
 
+    /** Saves parsing the unread definitions for each plan. */
+    private record UnreadHosts(ApplicationDefaults defaults, Set<String> hosts) {}
+
     private final String handle;
     private final boolean self;
     private Member member;
     private Announcement announcement = Announcement.NONE;
     private @Nullable MemberFacts facts;
+    private @Nullable UnreadHosts unreadHosts;
     private boolean suspected;
     private @Nullable Absence absence;
     private @Nullable Instant forgottenAt;
@@ -115,6 +122,7 @@ final class KnownMember {
         boolean changed = !next.equals(announcement) || !proven.equals(facts) || lastAbsence != null;
         announcement = next;
         facts = proven;
+        unreadHosts = null;
         lastAbsence = null;
         return changed;
     }
@@ -279,9 +287,25 @@ final class KnownMember {
         return hasAnnounced() ? MemberStatus.Condition.CONFIRMED : MemberStatus.Condition.ASKED;
     }
 
-    /** Returns a problem for each definition of a present member that could not be parsed. */
+    /** Returns the hosts of the protected definitions that are {@linkplain Announcement#unread left out}. */
+    Set<String> unreadProtectedHosts(ApplicationDefaults defaults, Instant now) {
+        Iterable<Application> unread = announcement.unread().orElse(null);
+        Source source = unread == null ? null : toSource(now).orElse(null);
+        if (unread == null || source == null) {
+            return Set.of();
+        }
+        if (unreadHosts == null || !unreadHosts.defaults().equals(defaults)) {
+            unreadHosts = new UnreadHosts(defaults, ProtectedHosts.among(unread, source, defaults));
+        }
+        return unreadHosts.hosts();
+    }
+
+    /**
+     * Returns a problem for each definition of a present member that could not be parsed. An announcement that is left
+     * out as a whole has a problem of its own.
+     */
     List<Problem> refusals() {
-        return isAbsent()
+        return isAbsent() || announcement.unread().isPresent()
                 ? List.of()
                 : announcement().refusals().stream()
                         .map(reason ->

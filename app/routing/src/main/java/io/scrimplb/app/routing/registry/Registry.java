@@ -202,6 +202,11 @@ public final class Registry {
         return next;
     }
 
+    /** Returns whether the present inputs have been planned. They have not if planning has just failed. */
+    public boolean hasPlan() {
+        return plan != null;
+    }
+
     Plan planFor(List<Definition> definitions, RegistryPolicy rules, Collection<Guard> known) {
         Instant now = clock.instant();
         return Planner.plan(definitions, settingsWith(rules), rollouts.input(allHaveAnnounced(), now), known, now);
@@ -228,7 +233,14 @@ public final class Registry {
                 knowsGuards,
                 defaults.missing(),
                 defaults.lostProxies(),
-                heapLimitBytes);
+                heapLimitBytes,
+                members.present()
+                        .filter(known -> !known.isRevoked(admitted))
+                        .flatMap(known ->
+                                known
+                                        .unreadProtectedHosts(rules.claims().defaults(), monotonicClock.instant())
+                                        .stream())
+                        .collect(Collectors.toSet()));
     }
 
     /** Returns the definitions of all sources, whether or not they are served. */
@@ -726,6 +738,15 @@ public final class Registry {
      * @return empty if the member has not announced yet
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
+        List<String> whyUnread = members.find(member)
+                .map(KnownMember::announcement)
+                .filter(announcement -> announcement.unread().isPresent())
+                .map(Announcement::refusals)
+                .orElse(List.of());
+        // Rewriting a file may be the way to remove an application.
+        if (!whyUnread.isEmpty() && inquiry.question() != Inquiry.Question.REWRITING) {
+            return Optional.of(new Placement(inquiry.number(), Placement.State.REFUSED, whyUnread));
+        }
         return answerTo(member).map(toMember -> {
             Announcement read = decode(inquiry, toMember);
             if (read.applications().isEmpty() || !read.refusals().isEmpty()) {

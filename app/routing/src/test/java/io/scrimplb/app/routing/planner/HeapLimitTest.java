@@ -8,12 +8,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.platform.config.SharedConfigReader;
 import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -96,6 +101,63 @@ class HeapLimitTest {
         assertThat(Stream.of("n8.test/api", "wiki.test/admin", "wiki.test/").map(this::answer))
                 .isSubsetOf("404", "503");
         assertThat(answer("zoo.test/")).isEqualTo("zoo open");
+    }
+
+    /** Announces as the reader of announcements does for a machine that has too many definitions. */
+    private void leaveOutBig(long revision, Application... applications) {
+        cluster.registry.applyAnnouncement(
+                cluster.member("big"),
+                AnnouncementCodec.withoutDefinitions(
+                        AnnouncementCodec.encode(new Announcement(revision, null, List.of(applications))),
+                        "it has too many definitions"),
+                new MemberFacts(Claims.UNLIMITED, Optional.empty()));
+    }
+
+    @Test
+    void whatWouldInheritFromAMachineThatIsNotReadIsNotServed() {
+        cluster.backend("big")
+                .backend("small", file("api", "wiki.test/api", OPEN, 1), file("zoo", "zoo.test/", OPEN, 1));
+        leaveOutBig(100, file("wiki", "wiki.test/", OPEN, 1));
+        assertThat(answer("wiki.test/api")).isEqualTo("api open");
+
+        leaveOutBig(101, file("wiki", "wiki.test/", ALLOW, 2));
+
+        assertThat(answer("wiki.test/api")).isIn("404", "503");
+        assertThat(answer("zoo.test/")).isEqualTo("zoo open");
+        assertThat(cluster.registry.status().problems())
+                .extracting(Problem::code)
+                .containsExactly(RegistryProblem.PROTECTION_NOT_READ);
+
+        leaveOutBig(102, file("wiki", "wiki.test/", OPEN, 3));
+        assertThat(answer("wiki.test/api")).isEqualTo("api open");
+
+        cluster.registry.setPolicy(
+                TestCluster.policy(SharedConfigReader.read(Map.of("applications", Map.of("wiki", ALLOW)))
+                        .config()));
+        assertThat(answer("wiki.test/api")).isIn("404", "503");
+    }
+
+    @Test
+    void aMachineThatIsNotReadIsNotToldToCorrectADefinition() {
+        cluster.backend("big");
+        leaveOutBig(100, file("wiki", "wiki.test/", OPEN, 1));
+
+        assertThat(cluster.registry.status().problems()).isEmpty();
+    }
+
+    @Test
+    void theCommandsOfAMachineThatIsNotReadFailWithTheReason() {
+        cluster.backend("big");
+        Application wiki = file("wiki", "wiki.test/", ALLOW, 1);
+        leaveOutBig(100, wiki);
+
+        for (Inquiry.Question question : List.of(Inquiry.Question.ADDING, Inquiry.Question.SERVING)) {
+            Placement answer = ask(question, wiki);
+            assertThat(answer.state()).isEqualTo(Placement.State.REFUSED);
+            assertThat(answer.notes()).isEqualTo(cluster.registry.excessOf(cluster.member("big")));
+            assertThat(answer.notes()).singleElement().asString().contains("too many definitions", "limits.memory");
+        }
+        assertThat(ask(Inquiry.Question.REWRITING, wiki).state()).isNotEqualTo(Placement.State.REFUSED);
     }
 
     @Test

@@ -40,7 +40,8 @@ class PlannerTest {
                 true,
                 List.of(),
                 lostProxies,
-                Long.MAX_VALUE);
+                Long.MAX_VALUE,
+                Set.of());
         var versions = new RolloutInput(Map.of(), false, true, NOW);
         return Planner.plan(List.of(definition), settings, versions, List.of(), NOW, maxRounds);
     }

@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,7 @@ public final class AnnouncementCodec {
     private final List<Application> closed = new ArrayList<>();
     private final Set<String> drained = new HashSet<>();
     private final List<String> refusals = new ArrayList<>();
+    private Optional<Iterable<Application>> unread = Optional.empty();
 
     private AnnouncementCodec(Claims claims) {
         this.claims = claims;
@@ -177,9 +179,26 @@ public final class AnnouncementCodec {
     /** Reads only what a document says about its machine, and refuses all definitions for the given reason. */
     public static Announcement withoutDefinitions(MemberDocument document, String reason) {
         var codec = new AnnouncementCodec(Claims.UNLIMITED);
-        codec.refuse(reason);
+        codec.refuse("no application of this machine is served, because " + reason
+                + ". Raise limits.memory and restart the load balancer, or remove applications.");
+        codec.unread = Optional.of(() -> document.text()
+                .lines()
+                .skip(1)
+                .flatMap(AnnouncementCodec::readAlone)
+                .iterator());
         return codec.read(new MemberDocument(
                 document.revision(), document.text().lines().findFirst().orElse("") + "\n"));
+    }
+
+    private static Stream<Application> readAlone(String text) {
+        var codec = new AnnouncementCodec(Claims.UNLIMITED);
+        try {
+            codec.parse(text, Line.class).ifPresent(codec::add);
+        } catch (RuntimeException bug) {
+            // It is reported already, and must not stop the planner.
+            return Stream.empty();
+        }
+        return Stream.concat(codec.byIdentity.values().stream(), codec.closed.stream());
     }
 
     private Announcement read(MemberDocument document) {
@@ -196,7 +215,8 @@ public final class AnnouncementCodec {
                     Optional.empty(),
                     false,
                     Set.of(),
-                    List.of("its announcement is unreadable; install the same version on all machines"));
+                    List.of("its announcement is unreadable; install the same version on all machines"),
+                    Optional.empty());
         }
         if (header.oversized() > 0) {
             refuse(header.oversized() + " of its definitions do not fit into an announcement of "
@@ -218,7 +238,8 @@ public final class AnnouncementCodec {
                 header.launcher(),
                 header.knowsPublic(),
                 drained,
-                refusals);
+                refusals,
+                unread);
     }
 
     private <T> Optional<T> parse(String line, Class<T> type) {
