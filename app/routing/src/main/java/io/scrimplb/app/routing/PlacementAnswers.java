@@ -90,17 +90,28 @@ public final class PlacementAnswers implements MembershipEvents {
 
     private void runOrFail(Member member, Inquiry inquiry, Consumer<Registry> task) {
         control.runAfterAnnouncements(registry -> {
-            if (control.failure().isPresent()) {
-                answer(member, failed(inquiry));
+            if (control.failure().isEmpty()) {
+                run(member, inquiry, task, registry);
                 return;
             }
-            try {
-                task.accept(registry);
-            } catch (RuntimeException | Error e) {
-                answer(member, failed(inquiry));
-                throw e;
-            }
+            // The member may just have announced the change that ends the failure.
+            var unused = control.confirm().whenComplete((status, failure) -> {
+                if (failure == null) {
+                    control.runAfterAnnouncements(repaired -> run(member, inquiry, task, repaired));
+                } else {
+                    answer(member, failed(inquiry));
+                }
+            });
         });
+    }
+
+    private void run(Member member, Inquiry inquiry, Consumer<Registry> task, Registry registry) {
+        try {
+            task.accept(registry);
+        } catch (RuntimeException | Error e) {
+            answer(member, failed(inquiry));
+            throw e;
+        }
     }
 
     /** The change that {@link Inquiry.Question#APPLIED} asks about is saved already, so it cannot be refused. */

@@ -118,6 +118,10 @@ final class LocalCaFeature implements Feature, BalancerExtension {
     /** A new spec may have other certificate files, and therefore leave other hosts to the local CA. */
     @Override
     public void applied(ProxySpec spec, List<SpecProblem> problems) {
+        // Planning again would fail too, and with it the spec that keeps the other sites running.
+        if (!balancer.registry().hasPlan()) {
+            return;
+        }
         update(balancer.registry().plan().certificateHosts().keySet());
         if (!httpsNoteLogged) {
             logHttpsNote(spec);

@@ -160,6 +160,10 @@ final class CommandedBalancer implements AutoCloseable {
         await().until(() -> balancer.notReady().stream().allMatch(reason -> reason.contains("all applications with")));
     }
 
+    LoadBalancer running() {
+        return balancer;
+    }
+
     boolean isReady() {
         return balancer.notReady().isEmpty();
     }

@@ -38,6 +38,11 @@ public interface ConfigurationRules {
         return true;
     }
 
+    /** Returns why the routes cannot be updated at present, and what the operator can do. */
+    default Optional<String> failure() {
+        return Optional.empty();
+    }
+
     /** Returns whether any source defines an application once the current configuration is in effect. May block. */
     default boolean isDefined(String application) {
         return true;
@@ -47,7 +52,7 @@ public interface ConfigurationRules {
      * Tells what would follow from an edit of documents and of this machine's application files. Blocks.
      *
      * @param plans whether to plan the routes. If not, the result has only a refusal and the mark of being outdated
-     * @throws StoreException if the routes are not being updated
+     * @throws StoreException if no plan can be made, and the edit does more than remove definitions or keep people out
      */
     default Verdict tryOut(List<DocumentEdit> documents, EditedDefinitions files, boolean plans) throws StoreException {
         return Verdict.HARMLESS;

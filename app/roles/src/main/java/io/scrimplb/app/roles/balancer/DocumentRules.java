@@ -157,7 +157,7 @@ public final class DocumentRules implements ConfigurationRules {
 
         ApplicationDefaults before = defaultsWith(config.shared());
         ApplicationDefaults after = defaultsWith(candidate);
-        Verdict verdict = onControlThread(registry -> {
+        Optional<Verdict> tried = onControlThread(registry -> {
             var trial = new Trial(registry);
             trial.useDocuments(candidate, after);
             ended.forEach(trial::endOverride);
@@ -174,6 +174,14 @@ public final class DocumentRules implements ConfigurationRules {
                                     plan -> LossPrediction.between(registry.plan(), before, plan, after, overridden))
                             : trial.withoutPlan());
         });
+        if (tried.isEmpty() && (failure().isEmpty() || usesPublic || needsPlan(documents, files))) {
+            throw new StoreException(
+                    StoreException.Kind.UNAVAILABLE,
+                    "nothing was changed. "
+                            + failure()
+                                    .orElse("The routes are not being updated; check 'scrimp status' for the reason."));
+        }
+        Verdict verdict = tried.orElse(Verdict.HARMLESS);
         List<String> obstacles = Stream.of(
                         newTargets(definitions)
                                 .flatMap(endpoint -> EndpointProblems.refusalInContainer(endpoint).stream()),
@@ -190,19 +198,37 @@ public final class DocumentRules implements ConfigurationRules {
                 verdict.tried());
     }
 
-    /** @param question returns empty if it has to be asked again, as while the process is starting */
-    private Verdict onControlThread(Function<Registry, Optional<Verdict>> question) throws StoreException {
-        for (var limit = new TimeLimit(LIMIT);
-                !limit.isOver() && control.failure().isEmpty(); ) {
+    /**
+     * Returns whether an edit might open something. Guards keep the routes of a removed application closed, but only a
+     * plan tells whether a guard holds back a definition that would become newer by being saved.
+     */
+    private boolean needsPlan(List<DocumentEdit> documents, EditedDefinitions files) {
+        return !files.rewritten().isEmpty()
+                || !files.changed().isEmpty()
+                || documents.stream()
+                        .anyMatch(edit -> edit.isDefinition()
+                                ? edit.textAfter().isPresent()
+                                : admitsMore(edit.key(), edit.textAfter(), edit.textBefore()));
+    }
+
+    /**
+     * @param question returns empty if it has to be asked again, as while the process is starting
+     * @return empty if there is no answer in time, or none at the first attempt while updates fail
+     */
+    private Optional<Verdict> onControlThread(Function<Registry, Optional<Verdict>> question) {
+        for (var limit = new TimeLimit(LIMIT); !limit.isOver(); ) {
             Optional<Verdict> verdict = control.ask(question, LIMIT).flatMap(Function.identity());
-            if (verdict.isPresent()) {
-                return verdict.get();
+            if (verdict.isPresent() || failure().isPresent()) {
+                return verdict;
             }
             LockSupport.parkNanos(ASK_AGAIN.toNanos());
         }
-        throw new StoreException(
-                StoreException.Kind.UNAVAILABLE,
-                "nothing was changed, because the routes are not being updated; check 'scrimp status' for the reason");
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> failure() {
+        return control.failure().map(Problem::details);
     }
 
     /** Returns the applications of the edited documents, with the protection that each edit ends. */

@@ -492,8 +492,9 @@ public enum RoutingProblem implements ProblemCode {
             "routes",
             "{machine} cannot apply a change",
             "The routes cannot be updated: {error}. Until a retry succeeds, {consequence}.",
-            "If memory is short, raise limits.memory and restart the load balancer. Otherwise, please report the error"
-                    + " in its log.")),
+            "Remove the application that causes it with 'scrimp remove NAME', or edit its file."
+                    + " If memory is short, raise limits.memory and restart the load balancer. Otherwise, please report"
+                    + " the error in its log.")),
     PORT_NOT_BOUND(error(
             "listener",
             "Port {name} on {machine} cannot be opened",

@@ -348,7 +348,16 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     /** Like {@link #runAfterAnnouncements}, but waits for the result. Returns empty if there is none in time. */
     public <T> Optional<T> ask(Function<Registry, T> question, Duration limit) {
         var answer = new CompletableFuture<Optional<T>>();
-        runAfterAnnouncements(known -> answer.complete(Optional.of(question.apply(known))));
+        runAfterAnnouncements(known -> {
+            try {
+                answer.complete(Optional.of(question.apply(known)));
+            } finally {
+                // While updates fail, a question that needs a plan may fail too.
+                if (failure != null) {
+                    answer.complete(Optional.empty());
+                }
+            }
+        });
         return TimeLimit.awaitOrElse(answer, limit, Optional.empty());
     }
 

@@ -194,6 +194,11 @@ public final class ApplicationFiles implements ApplicationSource {
         files.save(edited, applications);
     }
 
+    /** When this returns, the process is using the present content of the valid files. */
+    void rescan() {
+        source.ifPresent(DirectoryApplications::rescan);
+    }
+
     /** See {@link DirectoryApplications#addEnding}. */
     public void addEnding(String application, Ending ending) {
         source.filter(DirectoryApplications::isStarted).ifPresent(files -> files.addEnding(application, ending));

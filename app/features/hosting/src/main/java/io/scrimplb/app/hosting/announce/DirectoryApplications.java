@@ -108,6 +108,10 @@ final class DirectoryApplications implements ApplicationSource {
         }
     }
 
+    void rescan() {
+        watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);
+    }
+
     /** Announces an ending along with an application, until this process stops. By then, the guards have recorded it. */
     synchronized void addEnding(String application, Ending ending) {
         endings.put(application, ending);

@@ -132,9 +132,11 @@ public final class HostedApplications {
                 tunnels.setOffering(!announcer.announcement().applications().isEmpty()));
     }
 
-    /** Updates the applications from a reloaded configuration. */
+    /** Updates the applications from a reloaded configuration, and from their files. */
     public void reload(LoadedConfig fresh) {
         configured.reload(fresh);
+        // The result of a reload must cover a file that the watcher has yet to notice.
+        applicationFiles.rescan();
     }
 
     public Optional<ContainerWatcher> containers() {

@@ -94,6 +94,13 @@ public record ChangeSet(
                 .collect(Collectors.joining(", "));
     }
 
+    /** Returns whether the edit is one write that removes applications, and changes no other. */
+    boolean isRemoval() {
+        return writes().size() == 1
+                && !removed().isEmpty()
+                && files.stream().allMatch(file -> file.changed().isEmpty());
+    }
+
     /** Returns the names of the applications that lose their file or document, and get no other. */
     List<String> removed() {
         Set<String> remaining = new HashSet<>();

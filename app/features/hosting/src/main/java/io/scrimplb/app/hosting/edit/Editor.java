@@ -2,6 +2,7 @@ package io.scrimplb.app.hosting.edit;
 
 import io.scrimplb.app.hosting.edit.ChangeSet.Scrutiny;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.platform.admin.Change;
 import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.platform.store.DocumentEdit;
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
  * <p>An edit is checked as a whole, against one trial plan. Its places are then written in the {@link WriteOrder}.
  * If a write fails, or the result is
  * not served, the writes are taken back in the opposite order. After a crash, the next start does that.
+ *
+ * <p>While updates of the routes fail, a single write stays saved, because it may be needed to end the failure or to
+ * keep somebody out. What it concerns is closed meanwhile.
  */
 public final class Editor {
 
@@ -144,6 +148,7 @@ public final class Editor {
     }
 
     private Outcome run(ChangeSet edit, Author author) throws RefusedException, StoreException {
+        boolean wasFailing = failure().isPresent();
         Verdict verdict =
                 check(edit, edit.scrutiny() != Scrutiny.VALID || edit.writes().size() > 1);
         List<List<PlaceEdit>> order = inSafeOrder(edit);
@@ -173,9 +178,16 @@ public final class Editor {
         Optional<Placement> served;
         try {
             notes.addAll(directories.isEmpty() ? List.of() : files.allow(directories));
-            saved = write(order, writer, false);
+            saved = write(order, writer, false, edit.isRemoval());
             served = edit.scrutiny() == Scrutiny.SERVED ? awaitServed(edit, verdict, notes) : Optional.empty();
         } catch (RefusedException | StoreException e) {
+            if (wasFailing
+                    && failure().isPresent()
+                    && writes.size() == 1
+                    && !reversalOf(record).ofWritten().isEmpty()
+                    && (edit.scrutiny() == Scrutiny.SERVED || !edit.files().isEmpty())) {
+                throw new RefusedException(e.getMessage() + " (the change stays saved)");
+            }
             if (writes.size() > 1
                     || edit.scrutiny() == Scrutiny.SERVED
                     || !edit.files().isEmpty()) {
@@ -197,6 +209,9 @@ public final class Editor {
                     .clearOverride(name, writer, notes)
                     .map(UndoRecord.Place::of)
                     .ifPresent(cleared::add);
+        }
+        if (edit.isRemoval()) {
+            failure().ifPresent(reason -> addNotesOnFailure(reason, toClear, notes));
         }
         if (isOneDocument || writes.isEmpty()) {
             return new Outcome(
@@ -223,6 +238,22 @@ public final class Editor {
                 Optional.of(record.id()).filter(id -> isUndoable));
     }
 
+    /** Returns why this load balancer cannot update its routes. A backend does not know. */
+    private Optional<String> failure() {
+        return documents.flatMap(shared -> shared.rules().failure());
+    }
+
+    /** Without a plan, nobody can tell whether the name has another definition, so its override is not cleared. */
+    private static void addNotesOnFailure(String reason, List<String> toClear, List<String> notes) {
+        if (!notes.contains(reason)) {
+            notes.add(reason);
+        }
+        for (String name : toClear) {
+            notes.add("the override of " + name + " still has remove-filters or maintenance; once the routes are"
+                    + " updated again, run: scrimp remove " + QuotedText.forShell(name));
+        }
+    }
+
     private List<List<PlaceEdit>> inSafeOrder(ChangeSet edit) throws RefusedException {
         return new WriteOrder(edit, documents.map(SharedDocuments::rules)).groups();
     }
@@ -231,9 +262,11 @@ public final class Editor {
      * Writes each group once the one before it is in effect.
      *
      * @param goesOnUnsaved whether a document that is in effect, but on no disk, counts as written
+     * @param isRemoval see {@link ChangeSet#isRemoval}
      * @return the result of the last write of a document
      */
-    private Optional<SaveResult> write(List<List<PlaceEdit>> groups, Author author, boolean goesOnUnsaved)
+    private Optional<SaveResult> write(
+            List<List<PlaceEdit>> groups, Author author, boolean goesOnUnsaved, boolean isRemoval)
             throws RefusedException, StoreException {
         Optional<SaveResult> saved = Optional.empty();
         for (Iterator<List<PlaceEdit>> each = groups.iterator(); each.hasNext(); ) {
@@ -248,7 +281,7 @@ public final class Editor {
             try {
                 saved = Optional.of(documents
                         .orElseThrow()
-                        .write(group.stream().map(DocumentEdit.class::cast).toList(), author));
+                        .write(group.stream().map(DocumentEdit.class::cast).toList(), author, isRemoval));
             } catch (StoreException e) {
                 if (!goesOnUnsaved || e.kind() != StoreException.Kind.UNSAVED) {
                     throw e;
@@ -324,7 +357,7 @@ public final class Editor {
     /** Stops at the first failure, because the earlier writes may protect what is left of the later ones. */
     private void takeBack(UndoRecord record, Author author) throws RefusedException, StoreException {
         // A disk that refuses these writes has refused those that they take back, too.
-        var unused = write(WriteOrder.byKind(reversalOf(record).ofWritten()), author, true);
+        var unused = write(WriteOrder.byKind(reversalOf(record).ofWritten()), author, true, false);
     }
 
     /** Takes back the edits that a crash has interrupted between two writes. */

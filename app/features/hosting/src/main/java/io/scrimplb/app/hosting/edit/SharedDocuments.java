@@ -45,8 +45,12 @@ public record SharedDocuments(ConfigStore store, ConfigurationRules rules) {
         }
     }
 
-    /** Saves documents in their order, and returns the last result once they are all in effect. */
-    SaveResult write(List<DocumentEdit> edits, Author author) throws StoreException {
+    /**
+     * Saves documents in their order, and returns the last result once they are all in effect.
+     *
+     * @param isRemoval whether to return even if updates of the routes fail, which stops serving a removed application too
+     */
+    SaveResult write(List<DocumentEdit> edits, Author author, boolean isRemoval) throws StoreException {
         List<SaveResult> results = new ArrayList<>();
         for (DocumentEdit edit : edits) {
             results.add(rules.save(store, edit.toEdit(author.name(), author.comment()), edit.consent()));
@@ -55,7 +59,7 @@ public record SharedDocuments(ConfigStore store, ConfigurationRules rules) {
                 .filter(result -> result.replication().isUnsaved())
                 .findFirst()
                 .orElse(results.get(results.size() - 1));
-        if (!rules.awaitInForce()) {
+        if (!rules.awaitInForce() && !(isRemoval && rules.failure().isPresent())) {
             throw new StoreException(
                     StoreException.Kind.UNKNOWN,
                     "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");
