@@ -63,6 +63,9 @@ const keyOf = request => `${request['load-balancer']} ${request.time} ${request.
 /** @param {Api.Request} request */
 const level = ({ status, error }) => (status >= 500 || !status ? 'error' : status >= 400 || error ? 'warning' : '');
 
+/** @param {Api.Request} request */
+const statusInWords = ({ status, error }) => [status, error && causeInWords(error)].filter(Boolean).join(' ') || 'none';
+
 /** @param {Maybe<Pair>[]} entries */
 const pairs = entries => html`
   <dl class="pairs">
@@ -226,11 +229,7 @@ export function RequestList({ query, most, brief, paused }) {
       ${brief && html`<${Missing} unanswered=${shown.current.data?.unanswered ?? []} />`}
       <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${none} columns=${[
         ['Request', link],
-        [
-          'Status',
-          one =>
-            html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${causeInWords(one.error)}`}</span>`,
-        ],
+        ['Status', one => html`<span class=${level(one)}>${statusInWords(one)}</span>`],
         !brief && ['Answered by', one => one.label ?? 'load balancer'],
         !brief && log.some(one => one.client) && ['Client', one => one.client],
         ['Took', one => duration(one['duration-seconds']), 'number'],
