@@ -52,7 +52,7 @@ final class ResponseWait {
             of.markStuckInQueue();
         }
         if (forBrowser && waitedNanos / ROUND_NANOS > roundsBefore) {
-            of.countStranded(client, waitedNanos >= PATIENCE_NANOS);
+            of.countStranded(client, waitedNanos >= PATIENCE_NANOS, isPage);
         }
     }
 
@@ -68,7 +68,7 @@ final class ResponseWait {
         if (application != null && !visitorLeft) {
             visitorLeft = true;
             application.endWait();
-            application.countStranded(client, waitedNanos >= PATIENCE_NANOS);
+            application.countStranded(client, waitedNanos >= PATIENCE_NANOS, isPage);
             if (queued) {
                 application.markStuckInQueue();
             }
@@ -78,7 +78,7 @@ final class ResponseWait {
     /** Records a successful response after a long wait. It is too late for a visitor who was stranded. */
     void markAnswered() {
         if (application != null && !visitorLeft && !(isPage && waitedNanos >= ROUND_NANOS)) {
-            application.countAnswer();
+            application.countAnswer(waitedNanos >= PATIENCE_NANOS);
         }
     }
 

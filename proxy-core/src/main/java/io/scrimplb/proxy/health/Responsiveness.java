@@ -40,6 +40,9 @@ public final class Responsiveness {
     /** The application still works on a request that we abandon, so the next one comes only after this many rounds. */
     public static final int HOME_PAGE_ROUNDS = 9;
 
+    /** For ten minutes after a long poll was answered, a closed tab is taken for just that. */
+    private static final int LONG_POLL_ROUNDS = 120;
+
     /** Why an application is slow. */
     public enum Slowness {
         /** Its visitors get no answer in time. */
@@ -66,6 +69,7 @@ public final class Responsiveness {
     /** Whether a fit endpoint has sent the last home page. If not, requests are queued for an outage or a restart. */
     private boolean serves;
 
+    private int longPollRounds;
     private int restingRounds;
     private int silentRounds;
     private int lateRounds;
@@ -91,9 +95,10 @@ public final class Responsiveness {
      *
      * @param client tells clients apart
      * @param wasPatient whether it has waited for {@link #PATIENCE}
+     * @param isPage whether a browser has asked for a page, which cannot be a long poll
      */
-    public synchronized void countStranded(long client, boolean wasPatient) {
-        visitors.addStranded(client, wasPatient);
+    public synchronized void countStranded(long client, boolean wasPatient, boolean isPage) {
+        visitors.addStranded(client, wasPatient && (isPage || longPollRounds == 0));
         hasWaited = true;
     }
 
@@ -114,12 +119,17 @@ public final class Responsiveness {
         if (firstQuickPath == null) {
             firstQuickPath = path;
         } else if (!firstQuickPath.equals(path)) {
-            countAnswer();
+            countAnswer(false);
         }
     }
 
-    /** Counts an answer that has served its visitor, such as that of a long poll. */
-    public synchronized void countAnswer() {
+    /**
+     * Counts an answer that has served its visitor.
+     *
+     * @param isLongPoll whether the visitor has waited for {@link #PATIENCE}
+     */
+    public synchronized void countAnswer(boolean isLongPoll) {
+        longPollRounds = isLongPoll ? LONG_POLL_ROUNDS : longPollRounds;
         visitors.addAnswered();
         hasAnsweredMeanwhile = true;
     }
@@ -199,6 +209,7 @@ public final class Responsiveness {
             slowness = null;
         }
         visitors.fade();
+        longPollRounds = Math.max(0, longPollRounds - 1);
         isWatched = isLate || slowness != null || awaitsHomePage || restingRounds > 0 || !visitors.isEmpty();
     }
 

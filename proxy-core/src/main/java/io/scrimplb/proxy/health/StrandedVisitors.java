@@ -21,12 +21,14 @@ final class StrandedVisitors {
 
     private final Set<Long> patientClients = new HashSet<>();
     private double stranded;
+    private double patient;
     private double answered;
     private int calmRounds;
 
     void addStranded(long client, boolean wasPatient) {
         stranded++;
         calmRounds = 0;
+        patient += wasPatient ? 1 : 0;
         if (wasPatient && patientClients.size() < CROWD) {
             patientClients.add(client);
         }
@@ -48,17 +50,18 @@ final class StrandedVisitors {
     }
 
     /**
-     * Returns whether several patient clients are stranded.
+     * Like {@link #prevail}, for the patient visitors alone, who must come from several clients.
      *
      * @param waiting the requests that still wait. Among many long polls, a few closed tabs mean nothing
      */
     boolean areCrowd(int waiting) {
-        return patientClients.size() == CROWD && stranded * RARITY >= waiting;
+        return patientClients.size() == CROWD && answered * RARITY <= patient && patient * RARITY >= waiting;
     }
 
     void fade() {
         boolean matters = prevail() && ++calmRounds < CALM_ROUNDS;
         stranded *= FADING;
+        patient *= FADING;
         answered *= FADING;
         if (!matters) {
             clear();
@@ -67,6 +70,7 @@ final class StrandedVisitors {
 
     void clear() {
         stranded = 0;
+        patient = 0;
         answered = 0;
         patientClients.clear();
     }

@@ -47,6 +47,7 @@ final class SlowApplicationTest {
     private final RecordingAccessLog log = proxy.logged();
     private final HttpEndpoint site = proxy.with(HttpEndpoint.start(this::serve));
     private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final CompletableFuture<Void> polled = new CompletableFuture<>();
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger homePages = new AtomicInteger();
     private volatile boolean homePageHangs;
@@ -62,6 +63,10 @@ final class SlowApplicationTest {
             waiting.incrementAndGet();
             released.join();
             exchange.send(200, "late");
+        } else if (target.equals("/poll")) {
+            waiting.incrementAndGet();
+            polled.join();
+            exchange.send(200, "news");
         } else if (target.equals("/events")) {
             exchange.raw("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n");
             exchange.discardUntilClosed();
@@ -77,6 +82,7 @@ final class SlowApplicationTest {
 
     @AfterEach
     void release() {
+        polled.complete(null);
         released.complete(null);
     }
 
@@ -294,6 +300,25 @@ final class SlowApplicationTest {
         assertThat(slow()).hasSize(isSlow ? 1 : 0);
         assertThat(failedRequests()).isEqualTo(isSlow ? 4 : 0);
         pass(8);
+        assertThat(slow()).isEmpty();
+    }
+
+    @Test
+    void severalUsersMayCloseTheTabsOfAnApplicationThatHasAnsweredALongPoll() throws Exception {
+        List<RawClient> tabs = visitBehindAQuickHomePage(3, "*/*");
+        RawClient poll = proxy.client().head("GET /poll HTTP/1.1", "Host: a.test");
+        await().until(() -> waiting.get() > tabs.size());
+        passWithQuickHomePage(6);
+        polled.complete(null);
+        assertThat(poll.response().status()).isEqualTo(200);
+        log.next();
+
+        for (RawClient tab : tabs) {
+            tab.reset();
+            assertThat(log.next().error()).isEqualTo(ErrorCause.CLIENT_ABORTED);
+        }
+        pass(3);
+
         assertThat(slow()).isEmpty();
     }
 
