@@ -108,7 +108,7 @@ public final class Responsiveness {
     }
 
     /**
-     * Counts a page that was answered without a long wait. The first path of each round does not count, because a
+     * Counts a page that was answered without a long wait. The first path of each round counts less, because a
      * monitor may poll a status page that works while all others hang.
      */
     public synchronized void countQuickPage(String path) {
@@ -116,9 +116,10 @@ public final class Responsiveness {
             hasAnsweredMeanwhile = true;
             isHomePageLate = false;
         }
-        if (firstQuickPath == null) {
+        if (firstQuickPath == null || firstQuickPath.equals(path)) {
             firstQuickPath = path;
-        } else if (!firstQuickPath.equals(path)) {
+            visitors.addDoubtful();
+        } else {
             countAnswer(false);
         }
     }

@@ -23,6 +23,10 @@ final class StrandedVisitors {
     private double stranded;
     private double patient;
     private double answered;
+
+    /** The answers that may come from a status page. They count only against a crowd, which nothing else confirms. */
+    private double doubtful;
+
     private int calmRounds;
 
     void addStranded(long client, boolean wasPatient) {
@@ -37,6 +41,12 @@ final class StrandedVisitors {
     void addAnswered() {
         if (stranded > 0) {
             answered++;
+        }
+    }
+
+    void addDoubtful() {
+        if (stranded > 0) {
+            doubtful++;
         }
     }
 
@@ -55,7 +65,9 @@ final class StrandedVisitors {
      * @param waiting the requests that still wait. Among many long polls, a few closed tabs mean nothing
      */
     boolean areCrowd(int waiting) {
-        return patientClients.size() == CROWD && answered * RARITY <= patient && patient * RARITY >= waiting;
+        return patientClients.size() == CROWD
+                && (answered + doubtful) * RARITY <= patient
+                && patient * RARITY >= waiting;
     }
 
     void fade() {
@@ -63,6 +75,7 @@ final class StrandedVisitors {
         stranded *= FADING;
         patient *= FADING;
         answered *= FADING;
+        doubtful *= FADING;
         if (!matters) {
             clear();
         }
@@ -72,6 +85,7 @@ final class StrandedVisitors {
         stranded = 0;
         patient = 0;
         answered = 0;
+        doubtful = 0;
         patientClients.clear();
     }
 }

@@ -323,6 +323,15 @@ final class SlowApplicationTest {
     }
 
     @Test
+    void severalBrowsersMayWaitForAReportWhileOneOtherPageIsQuick() throws Exception {
+        visitBehindAQuickHomePage(3, "text/html");
+
+        passWithRequestsFor("/a", "/a", "/a", "/a", "/a");
+
+        assertThat(slow()).isEmpty();
+    }
+
+    @Test
     void browsersThatWaitForPagesBehindAQuickHomePageMakeItSlow() throws Exception {
         visitBehindAQuickHomePage(3, "text/html,*/*");
 
