@@ -77,7 +77,7 @@ class ProtectionIT {
     }
 
     @Test
-    @Tag(Part.SLOW)
+    @Tag(Part.SCENARIOS)
     void everyRouteThatOpensHasAnEvent() throws Exception {
         assertProtectionHolds("define a / file path; define b / host open; define b /admin label whole;"
                 + "define c / console list; define d / file whole; calm; protect a / public; delete b /admin;"
@@ -85,7 +85,7 @@ class ProtectionIT {
     }
 
     @Test
-    @Tag(Part.SLOW)
+    @Tag(Part.SCENARIOS)
     void theRouteOfADeletedContainerMayCloseAfterARecovery() throws Exception {
         assertProtectionHolds("define d /v1 file open; define d / label path; calm; delete d /; recover;"
                 + "define d /shop label whole; recover");
@@ -110,7 +110,7 @@ class ProtectionIT {
     }
 
     @Test
-    @Tag(Part.SLOW)
+    @Tag(Part.SCENARIOS)
     void aForgottenKeyOrAnotherKindOpensNothing() throws Exception {
         assertProtectionHolds("define a / file public+whole; define b / file whole; define c / file list;"
                 + "define d / file path; define d /shop file open; calm;"
@@ -145,7 +145,7 @@ class ProtectionIT {
     }
 
     @Test
-    @Tag(Part.SLOW)
+    @Tag(Part.SCENARIOS)
     void anHeirWithoutAnEndpointHidesNoRuleFromARewrite() throws Exception {
         assertProtectionHolds("move c backend; define c / host paths; define c /v1 dotted open;"
                 + "define c /admin dotted open; calm; define c /admin file open");

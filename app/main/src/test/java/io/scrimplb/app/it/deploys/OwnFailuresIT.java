@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the operator is told, and what visitors get, when the process meets one of its own limits. */
-@Tag(Part.SLOW)
+@Tag(Part.SCENARIOS)
 class OwnFailuresIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -72,6 +72,7 @@ class StoredStateIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void theBackupsAreRestoredWholeOnNewDisks() throws Exception {
         for (String machine : List.of("lb1", "web1")) {
             // What remains is in no backup, such as the directories of the applications.

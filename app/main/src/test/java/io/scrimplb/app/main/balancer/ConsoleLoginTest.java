@@ -143,7 +143,7 @@ final class ConsoleLoginTest {
         assertThat(lb.admin("POST" + SESSION, " ".repeat(3_000), "").status()).isEqualTo(413);
         assertThat(ask("POST" + SESSION, " ".repeat(3_000)).status()).isEqualTo(413);
         assertThat(ask("POST" + SESSION, "[".repeat(900) + "]".repeat(900)).body())
-                .contains("not JSON");
+                .contains("nesting depth");
         assertThat(lb.plain(HOST, "GET /").headers("Location"))
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 

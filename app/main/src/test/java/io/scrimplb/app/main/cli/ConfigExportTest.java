@@ -386,6 +386,7 @@ class ConfigExportTest {
                 wide,
                 "filters: [{when: {paths: /admin}, allow: 192.0.2.0/24}]");
         sites.awaitRefusal("stood.test/", 401);
+        sites.awaitRefusal("lan.test/admin", 403);
         sites.save("lan", "port: ORIGIN", "domains: lan.test", wide);
         sites.save("blog", "port: ORIGIN", "domains: blog.test");
         sites.save("shop", "port: ORIGIN", "domains: shop.test");

@@ -214,6 +214,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void tenThousandClosedRoutesTakeOneLineOfTheStatusAndOneCommand() throws Exception {
         Balancer first = new Balancer("first", "one", "");
         Path file = define(first.apps, PROTECTED);

@@ -18,7 +18,7 @@ import java.util.Optional;
  *          and for each {@link Field} the position of its text's length, or 0 (2)
  * </pre>
  *
- * <p>Texts and requests follow the header in any order. Each text is stored once, before its first use. The block ends
+ * <p>Texts and requests follow the header in any order. A text is stored before its first use. The block ends
  * at a zero or at an incomplete entry, so a crash loses only the entry that was being written. No request in the earlier
  * blocks of a file has ended after the base time.
  */
@@ -137,7 +137,10 @@ final class Block {
         return intAt(request + WEIGHT);
     }
 
-    /** Returns where a text of the current request is stored, or 0 if it is empty. Equal texts have equal positions. */
+    /**
+     * Returns where a text of the current request is stored, or 0 if it is empty. Equal texts have equal positions,
+     * except request IDs.
+     */
     int position(Field field) {
         return position(request, field);
     }

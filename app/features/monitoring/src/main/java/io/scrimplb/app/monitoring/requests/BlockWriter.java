@@ -45,7 +45,7 @@ final class BlockWriter {
     boolean add(SampledRequest request) {
         int[] texts = new int[Field.ALL.size()];
         for (int field = 0; field < texts.length; field++) {
-            texts[field] = put(request.texts().get(field));
+            texts[field] = put(request.texts().get(field), field != Field.REQUEST_ID.ordinal());
             if (texts[field] < 0) {
                 return false;
             }
@@ -65,12 +65,16 @@ final class BlockWriter {
         return true;
     }
 
-    /** Adds a text unless the block has it. Returns its position, or -1 if it does not fit. */
-    private int put(String text) {
+    /**
+     * Adds a text unless the block has it. Returns its position, or -1 if it does not fit.
+     *
+     * @param mayRecur whether the text is worth remembering
+     */
+    private int put(String text, boolean mayRecur) {
         if (text.isEmpty()) {
             return 0;
         }
-        Integer known = positions.get(text);
+        Integer known = mayRecur ? positions.get(text) : null;
         if (known != null) {
             return known;
         }
@@ -80,7 +84,9 @@ final class BlockWriter {
         }
         int position = out.put(Block.TEXT).position();
         out.put((byte) bytes.length).put(bytes);
-        positions.put(text, position);
+        if (mayRecur) {
+            positions.put(text, position);
+        }
         return position;
     }
 
