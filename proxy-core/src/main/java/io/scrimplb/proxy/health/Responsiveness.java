@@ -130,7 +130,13 @@ public final class Responsiveness {
      * @param isLongPoll whether the visitor has waited for {@link #PATIENCE}
      */
     public synchronized void countAnswer(boolean isLongPoll) {
-        longPollRounds = isLongPoll ? LONG_POLL_ROUNDS : longPollRounds;
+        if (isLongPoll) {
+            if (longPollRounds == 0) {
+                // Those who have left so far were probably polling too.
+                visitors.clear();
+            }
+            longPollRounds = LONG_POLL_ROUNDS;
+        }
         visitors.addAnswered();
         hasAnsweredMeanwhile = true;
     }

@@ -323,6 +323,24 @@ final class SlowApplicationTest {
     }
 
     @Test
+    void theFirstAnsweredLongPollExcusesTheTabsThatWereClosedBeforeIt() throws Exception {
+        List<RawClient> tabs = visitBehindAQuickHomePage(3, "*/*");
+        RawClient poll = proxy.client().head("GET /poll HTTP/1.1", "Host: a.test");
+        await().until(() -> waiting.get() > tabs.size());
+        passWithQuickHomePage(6);
+        for (RawClient tab : tabs) {
+            tab.reset();
+            log.next();
+        }
+
+        polled.complete(null);
+        assertThat(poll.response().status()).isEqualTo(200);
+        pass(3);
+
+        assertThat(slow()).isEmpty();
+    }
+
+    @Test
     void severalBrowsersMayWaitForAReportWhileOneOtherPageIsQuick() throws Exception {
         visitBehindAQuickHomePage(3, "text/html");
 
