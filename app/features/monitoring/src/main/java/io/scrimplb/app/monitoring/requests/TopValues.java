@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * its place when nothing is left of it (after Misra and Gries, 1982). A count may then be too low. Not thread-safe.
  */
 public final class TopValues {
-    /** Enough for 1,000 values to be counted exactly. With the longest texts, the table takes 0.6 MB. */
-    private static final int SLOTS = 2_048;
+    /** Four times the 1,000 values that must all find a slot. With the longest texts, the table takes 1.3 MB. */
+    private static final int SLOTS = 4_096;
 
     /** A value is in one of this many slots, from the one that its hash selects. */
     private static final int NEIGHBOURS = 16;

@@ -191,7 +191,7 @@ final class RequestStoreTest {
         // The newest requests are read first, and fill the table with values that are more frequent at first.
         for (int round = 0; round < 3; round++) {
             log.pass(Duration.ofHours(1));
-            log.send(9_000, visit -> visit.path = "/later/" + next.incrementAndGet() % 3_000);
+            log.send(9_000, visit -> visit.path = "/later/" + next.incrementAndGet() % 4_500);
         }
 
         assertThat(log.tally(Map.of()).top(1).get(Field.PATH).get(0).value()).isEqualTo("/steady");
