@@ -589,6 +589,11 @@ public final class ProxyEngine implements ProxyServer {
         return loops.loops().stream().<Executor>map(Loop::executor).toList();
     }
 
+    /** For tests, which wait for the state of an upstream. */
+    Snapshot snapshot() {
+        return context.snapshot();
+    }
+
     /** For tests, which check the timeouts without waiting for the next sweep. */
     List<Loop> loops() {
         return loops.loops();

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.HomePages;
 import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.health.Responsiveness.Slowness;
 import io.scrimplb.proxy.partners.EndpointExchange;
@@ -51,6 +52,7 @@ final class SlowApplicationTest {
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger homePages = new AtomicInteger();
     private volatile boolean homePageHangs;
+    private boolean hasHung;
 
     private void serve(EndpointExchange exchange) throws IOException {
         String target = exchange.target();
@@ -87,6 +89,7 @@ final class SlowApplicationTest {
     }
 
     private void startHanging() {
+        hasHung = true;
         homePageHangs = true;
         proxy.start(SpecBuilder.webTo(site.address()));
     }
@@ -116,12 +119,15 @@ final class SlowApplicationTest {
         return way == Way.HTTP1_RESETTING ? client::reset : client;
     }
 
-    /** Lets the time of some rounds pass. The first call only begins a round. */
+    /** Lets the time of some rounds pass. The first call only begins a round. A home page that comes is in time. */
     private void pass(int rounds) {
         for (int i = 0; i < rounds; i++) {
             proxy.step(Responsiveness.ROUND);
             proxy.server().probeHomePages();
             proxy.step(Duration.ZERO);
+            if (!hasHung) {
+                await().until(() -> !HomePages.areAwaitedBy(proxy.server()));
+            }
         }
     }
 
