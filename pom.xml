@@ -39,6 +39,7 @@
     <!-- 3.7.1 truncates a response that would just fit; see DnsQueryHandlerTest. -->
     <dnsjava.version>3.6.5</dnsjava.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -352,6 +353,17 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.ben-manes.caffeine</groupId>
+        <artifactId>caffeine</artifactId>
+        <version>${caffeine.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.semver4j</groupId>

@@ -116,6 +116,10 @@
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+    </dependency>
 
     <!-- A second reader of what this proxy writes; of it codec-http2 needs some names of fields and methods. -->
     <dependency>

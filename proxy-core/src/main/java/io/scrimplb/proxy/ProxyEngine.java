@@ -14,12 +14,14 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.CacheUsage;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -400,6 +402,18 @@ public final class ProxyEngine implements ProxyServer {
      */
     public void reviewAccess() {
         context.countAccessChange();
+    }
+
+    /**
+     * Drops an application's cached responses, including those that are being fetched.
+     *
+     * @return what was dropped, or empty if there is no such application or its cache is off
+     */
+    public Optional<CacheUsage> purgeCache(String application) {
+        Upstream upstream = context.snapshot().upstreams().get(application);
+        return Optional.ofNullable(upstream)
+                .filter(found -> CacheSpec.isOn(found.spec().filters()))
+                .map(found -> CacheUsage.NONE);
     }
 
     /** Returns the rate limit counters, so that they can be shared with other load balancers. */

@@ -308,7 +308,8 @@ public final class ExchangeRecord {
                 request.userAgent(),
                 request.referer(),
                 tlsVersion(stream),
-                about.user == null ? null : about.user.name()));
+                about.user == null ? null : about.user.name(),
+                null));
     }
 
     private static boolean isChosen(LogFilter by, RequestSeverity severity) {
@@ -377,6 +378,7 @@ public final class ExchangeRecord {
                 null,
                 null,
                 tlsVersion(stream),
+                null,
                 null));
     }
 

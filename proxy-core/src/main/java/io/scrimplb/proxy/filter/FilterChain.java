@@ -5,6 +5,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -380,6 +381,8 @@ public final class FilterChain {
             return new MaintenanceFilter(maintenance);
         } else if (spec instanceof CompressSpec compress) {
             return new CompressFilter(compress);
+        } else if (spec instanceof CacheSpec cache) {
+            return new CacheFilter(cache);
         }
         throw new IllegalArgumentException(spec.getClass().getName() + " is not a RequestFilter");
     }

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.tls.ClientCertificate;
@@ -162,6 +163,9 @@ public abstract class FilteredRequest {
 
     /** Asks for compression of the response, or forbids it. */
     public abstract void compress(CompressSpec spec);
+
+    /** Lets the cache answer the request, or forbids it. */
+    public void cache(CacheSpec spec) {}
 
     /** Sets the pages for the proxy's own errors. */
     public abstract void useErrorPages(ErrorPagesFilter pages);

@@ -552,6 +552,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 null,
                 null,
                 null,
+                null,
                 null);
     }
 }

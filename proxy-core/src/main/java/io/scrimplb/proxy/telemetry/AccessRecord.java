@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param referer value of {@code Referer}; null if there was none
  * @param tls TLS version of the client's connection, such as {@code TLSv1.3}; null for clear text
  * @param user name of the user whom a filter has authenticated, with one character per byte; null for none
+ * @param cache what the cache did; null if the request was not meant for a cache, or did not get that far
  */
 public record AccessRecord(
         long startMillis,
@@ -55,7 +56,8 @@ public record AccessRecord(
         @Nullable String userAgent,
         @Nullable String referer,
         @Nullable String tls,
-        @Nullable String user) {
+        @Nullable String user,
+        @Nullable CacheOutcome cache) {
     /** Describes a TLS handshake that has just asked for a name which nothing serves. */
     public static AccessRecord ofUnknownServerName(String listener, int port, String name, InetAddress client) {
         return new AccessRecord(
@@ -77,6 +79,7 @@ public record AccessRecord(
                 0,
                 0,
                 ErrorCause.UNKNOWN_HOST,
+                null,
                 null,
                 null,
                 null,

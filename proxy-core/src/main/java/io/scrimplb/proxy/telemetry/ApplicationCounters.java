@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApplicationCounters {
     private static final int CAUSES = ErrorCause.values().length;
     private static final int RETRIES = CAUSES;
+    private static final int CACHE_OUTCOMES = CacheOutcome.values().length;
 
     private static final int REQUESTS = 0;
     private static final int FAILED = 1;
@@ -26,6 +27,8 @@ public final class ApplicationCounters {
      */
     private final StripedCounters usage;
 
+    private final StripedCounters cacheOutcomes;
+
     /** The time at which each fault was last logged. Created lazily. */
     private volatile @Nullable Map<String, Long> loggedNanos;
 
@@ -33,6 +36,7 @@ public final class ApplicationCounters {
         this.application = application;
         this.counters = StripedCounters.withRecent(loops, CAUSES + 1);
         this.usage = new StripedCounters(loops, BYTES_OUT + 1);
+        this.cacheOutcomes = new StripedCounters(loops, CACHE_OUTCOMES);
     }
 
     public String application() {
@@ -123,6 +127,15 @@ public final class ApplicationCounters {
      */
     public long requests() {
         return usage.sum(REQUESTS);
+    }
+
+    /** Counts what the cache did with a request. Must be called on the event loop with the given index. */
+    public void countCacheOutcome(int loop, CacheOutcome outcome) {
+        cacheOutcomes.add(loop, outcome.ordinal(), 1);
+    }
+
+    public long cacheOutcomes(CacheOutcome outcome) {
+        return cacheOutcomes.sum(outcome.ordinal());
     }
 
     public long failedRequests() {

@@ -38,6 +38,11 @@ public interface TrafficCounters {
         return Map.of();
     }
 
+    /** Returns what the cache holds for each application that has it turned on. This visits every stored object. */
+    default Map<String, CacheUsage> cacheUsage() {
+        return Map.of();
+    }
+
     /** Number of current routes. */
     int routes();
 

@@ -201,6 +201,7 @@ final class Flow {
                     null,
                     null,
                     null,
+                    null,
                     null));
         }
     }

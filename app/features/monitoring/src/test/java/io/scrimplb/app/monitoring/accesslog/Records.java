@@ -54,6 +54,7 @@ final class Records {
                 userAgent,
                 "https://example.org/",
                 tls,
+                null,
                 null);
     }
 
@@ -77,6 +78,7 @@ final class Records {
                 50,
                 0,
                 ErrorCause.BAD_REQUEST,
+                null,
                 null,
                 null,
                 null,

@@ -80,6 +80,7 @@ final class FailureEventsTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);

@@ -287,6 +287,7 @@ final class FleetViewTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);

@@ -358,6 +358,7 @@ final class OverviewTest {
                 null,
                 null,
                 null,
+                null,
                 null);
         Optional.ofNullable(fleet.get("lb-b").logs.receiver(application, RequestSeverity.of(status, null, false), true))
                 .ifPresent(log -> log.write(line));

@@ -53,7 +53,8 @@ public final class Visit {
                     userAgent,
                     referrer,
                     "TLSv1.3",
-                    user));
+                    user,
+                    null));
         }
     }
 }
