@@ -165,6 +165,21 @@ class VocabularyTest {
         assertThat(get(name, "/")).contains("path=/");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "cache-last, APP --cache, cache: true",
+        "cache-first, --cache APP, cache: true",
+        "cache-attached, APP --cache=5s, cache: 5s",
+        "cache-apart, --cache 1m30s APP, cache: 1m30s",
+        "cache-off, APP --cache=false, cache: false"
+    })
+    void theCacheOptionTakesADurationButNotTheApplication(String name, String words, String written)
+            throws IOException {
+        scrimp(("add " + words.replace("APP", "%s=%d,%1$s.vocabulary.test".formatted(name, target))).split(" "));
+
+        assertThat(Files.readString(fileOf(name)).replace("\"", "")).contains("\n" + written + "\n");
+    }
+
     @Test
     void theOperatorsOwnApplicationMayUseAnyFreePort() throws IOException {
         int free = RefusingAddress.portForLater();

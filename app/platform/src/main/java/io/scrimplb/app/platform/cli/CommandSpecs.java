@@ -1,14 +1,19 @@
 package io.scrimplb.app.platform.cli;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Stack;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -116,6 +121,37 @@ public final class CommandSpecs {
     public static <T> Supplier<Optional<T>> option(
             CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
         OptionSpec option = add(spec, OptionSpec.builder(names).type(Object.class), label, description, parser);
+        return () -> value(option);
+    }
+
+    /**
+     * Adds an option whose value may be omitted, as in {@code --cache[=DURATION]}, and returns a supplier of the value.
+     *
+     * @param implied the value if none is given
+     * @param isValue tells whether the word after the option is its value, and not another argument. It is not asked
+     *     about a value that follows an equals sign
+     */
+    public static Supplier<Optional<String>> optionalValue(
+            CommandSpec spec,
+            String name,
+            String label,
+            String description,
+            String implied,
+            Predicate<String> isValue) {
+        OptionSpec.Builder builder = OptionSpec.builder(name)
+                .type(String.class)
+                .arity("0..1")
+                .preprocessor(new IParameterPreprocessor() {
+                    @Override
+                    public boolean preprocess(
+                            Stack<String> words, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+                        if (!"=".equals(info.get("separator")) && (words.isEmpty() || !isValue.test(words.peek()))) {
+                            words.push(implied);
+                        }
+                        return false;
+                    }
+                });
+        OptionSpec option = add(spec, builder, label, description, text -> text);
         return () -> value(option);
     }
 

@@ -44,6 +44,7 @@ final class UdpConfigTest {
                 "'timeouts': {'first-byte': '5s'}",
                 "'queue-size': 5",
                 "'compress': true",
+                "'cache': '5s'",
                 "'hsts': {'max-age': '1h'}",
                 "'filters': [{'rate-limit': {'requests': 5}}]",
                 "'filters': [{'deny': '10.0.0.0/8', 'when': {'domains': 'a.test'}}]"

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.model.application.Consent;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
@@ -22,6 +23,7 @@ import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.platform.config.settings.ProtectedPaths;
 import io.scrimplb.app.platform.config.settings.SettingsSchema;
 import io.scrimplb.io.Json;
+import io.scrimplb.proxy.spec.CacheSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -40,6 +43,11 @@ import picocli.CommandLine.Model.CommandSpec;
 final class AddOptions {
 
     static final String PUBLIC = SettingsSchema.PUBLIC.name();
+
+    private static final String CACHE = SettingsSchema.CACHE.name();
+
+    /** Matches a word after {@code --cache} that is meant as its value, even if it is a bad one, such as {@code 5}. */
+    private static final Pattern CACHE_VALUE = Pattern.compile("true|false|(?:[0-9]+(?:ms|s|m|h|d)?)++");
 
     private static final String FILES = "files";
     private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
@@ -57,6 +65,7 @@ final class AddOptions {
     private final Supplier<List<String>> protectedPaths;
     private final BooleanSupplier isPublic;
     private final BooleanSupplier compress;
+    private final Supplier<Optional<String>> cache;
     private final Supplier<Optional<String>> settings;
     private final Supplier<List<String>> unset;
     private final BooleanSupplier spa;
@@ -72,6 +81,13 @@ final class AddOptions {
                 repeatable(spec, "--" + ProtectedPaths.NAME, "PATH", "Limits password, login and allow to PATH");
         isPublic = CommandSpecs.flag(spec, "Serves it without inherited or lost protection", "--" + PUBLIC);
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
+        cache = CommandSpecs.optionalValue(
+                spec,
+                "--" + CACHE,
+                "DURATION",
+                "Caches responses; for DURATION if they state no lifetime",
+                "true",
+                CACHE_VALUE.asMatchPredicate());
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
         settings = CommandSpecs.option(spec, "JSON", "Sets any keys of an application", "--settings");
@@ -269,6 +285,7 @@ final class AddOptions {
         if (compress.getAsBoolean()) {
             keys.set("compress", BooleanNode.TRUE);
         }
+        cache.get().ifPresent(value -> keys.set(CACHE, cacheValue(value)));
         given("redirect").forEach(keys::setRedirect);
         given("login").forEach(keys::setLogin);
         // Prompt for passwords last, so that errors in other options are reported before the user types anything.
@@ -277,6 +294,15 @@ final class AddOptions {
                 throw usage("--password takes only the name of the user; you will be prompted for the password");
             }
             keys.setPassword(user, new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": "));
+        }
+    }
+
+    private static JsonNode cacheValue(String text) {
+        try {
+            CacheSpec cache = FilterSchema.CACHING.parse(text);
+            return cache.lifetime().isZero() ? BooleanNode.valueOf(cache.on()) : TextNode.valueOf(text);
+        } catch (BadValueException bad) {
+            throw usage("--" + CACHE + " " + bad.reason());
         }
     }
 

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
@@ -345,9 +346,12 @@ public final class ApplicationDefaults {
     }
 
     private SettingsLayer merged(Application application) {
-        return withoutDefaults(application)
-                .over(ContainerDefaults.of(application))
-                .over(common);
+        SettingsLayer own = withoutDefaults(application);
+        // An application that says 'cache: false' must not be cached by a filter for all applications.
+        SettingsLayer defaults = SettingsSchema.refusesCache(own)
+                ? common.withFilters(filter -> !CacheSpec.isOn(filter.specs()))
+                : common;
+        return own.over(ContainerDefaults.of(application)).over(defaults);
     }
 
     /** Returns whether both objects give all applications the same settings. */

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.ValueTemplate;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.Condition;
@@ -190,6 +191,33 @@ public final class FilterSchema {
             "Compresses text, JSON and similar content with zstd or gzip. If any filter in the list sets"
                     + " this key to false, compression is off.");
 
+    /** HTTP counts lifetimes in whole seconds, and a year is the longest that applications commonly state. */
+    private static final ScalarType<Duration> CACHE_LIFETIME =
+            ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(365));
+
+    /** Accepts {@code true}, {@code false}, or the lifetime of responses that state none. */
+    public static final ScalarType<CacheSpec> CACHING =
+            new ScalarType<>("true | false | duration", List.of("true", "false"), text -> {
+                if (text.equalsIgnoreCase("true")) {
+                    return CacheSpec.ON;
+                }
+                if (text.equalsIgnoreCase("false")) {
+                    return CacheSpec.OFF;
+                }
+                try {
+                    return new CacheSpec(true, CACHE_LIFETIME.parse(text));
+                } catch (BadValueException noLifetime) {
+                    throw new BadValueException("must be true, false or a duration from 1s to 365d, such as 5s, not "
+                            + QuotedText.quote(text));
+                }
+            });
+
+    static final Key<CacheSpec> CACHE = Key.of(
+            "cache",
+            CACHING,
+            "Answers requests from a cache in memory. A duration is the lifetime of successful responses that state"
+                    + " none. If any filter that applies to a request sets this key to false, the cache is off.");
+
     private static final FilterKind<List<List<String>>> ALLOW = FilterKind.access(
                     Key.of(
                             "allow",
@@ -224,6 +252,7 @@ public final class FilterSchema {
                     AuthSchema.AUTH, AuthSchema::filters, List.of(EverydaySchema.PASSWORD, EverydaySchema.LOGIN)),
             FilterKind.ordinary(BODY_BYTES, BodyLimitFilter::new, List.of()),
             FilterKind.ordinary(COMPRESS, on -> on ? CompressSpec.ON : CompressSpec.OFF, List.of()),
+            FilterKind.ordinary(CACHE, cache -> cache, List.of()),
             FilterKind.last(
                     RespondSchema.RESPOND, (respond, when) -> RespondSchema.respond(respond), EverydaySchema.REDIRECT),
             FilterKind.last(RespondSchema.REWRITE, RespondSchema::rewrite, EverydaySchema.STRIP_PREFIX));

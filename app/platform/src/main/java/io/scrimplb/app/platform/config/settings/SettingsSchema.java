@@ -22,6 +22,7 @@ import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.CookieSpec;
 import io.scrimplb.proxy.spec.EndpointPolicy;
@@ -165,6 +166,13 @@ public final class SettingsSchema {
             "Compresses text, JSON and similar responses with zstd or gzip. Off by default, except for"
                     + " applications that serve files.");
 
+    public static final Key<CacheSpec> CACHE = Key.of(
+            FilterSchema.CACHE.name(),
+            FilterSchema.CACHING,
+            "Answers requests from a cache in memory, as the application's headers allow, and serves the last copy"
+                    + " for up to a day while the application is down. A duration such as 5s is also the lifetime of"
+                    + " successful responses that state none. Off by default.");
+
     static final Key<Boolean> PLAIN_HTTP = Key.of(
             "plain-http",
             ScalarTypes.BOOLEAN,
@@ -226,6 +234,8 @@ public final class SettingsSchema {
             Setting.of(FilterSchema.LOG_REQUESTS, Trait.NEEDS_HTTP),
             Setting.of(FilterSchema.TRACE, Trait.NEEDS_HTTP),
             Setting.of(COMPRESS, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
+            // A parent does not run the filters that decide who may see a page, so it must not cache.
+            Setting.of(CACHE, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
             Setting.of(ErrorPageSchema.ERROR_PAGES, ErrorPageSchema::filter, Trait.NEEDS_HTTP)
                     .withOwnKey(ErrorPageSchema.OWN_ERROR_PAGES),
             Setting.of(ErrorPageSchema.REPLACE_ERRORS, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
@@ -311,6 +321,11 @@ public final class SettingsSchema {
         return isOn(settings, PUBLIC);
     }
 
+    /** Returns whether settings say {@code cache: false}. */
+    static boolean refusesCache(SettingsLayer settings) {
+        return find(settings, CACHE).filter(cache -> !cache.on()).isPresent();
+    }
+
     /** Returns a layer that only sets {@code compress}. */
     public static SettingsLayer compression(boolean on, ValueOrigin origin) {
         var value = new SettingsLayer.Value(
@@ -351,6 +366,8 @@ public final class SettingsSchema {
         if (isOn(all, COMPRESS)) {
             filters.add(CompressSpec.ON);
         }
+        // 'cache: false' adds no filter, so that an entry of 'filters' can still turn the cache on for some requests.
+        find(all, CACHE).filter(CacheSpec::on).ifPresent(filters::add);
         all.find(ErrorPageSchema.ERROR_PAGES.name(), ErrorPagesFilter.class)
                 .filter(filter -> !filter.pages().isEmpty())
                 .map(filter -> new ErrorPagesFilter(filter.pages(), isOn(all, ErrorPageSchema.REPLACE_ERRORS)))
