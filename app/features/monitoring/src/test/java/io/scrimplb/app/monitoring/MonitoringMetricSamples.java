@@ -12,6 +12,8 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
+import io.scrimplb.proxy.telemetry.CacheUsage;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -47,6 +49,10 @@ public final class MonitoringMetricSamples implements MetricSamples {
         for (ErrorCause cause : ErrorCause.values()) {
             application.countError(0, cause);
         }
+        for (CacheOutcome outcome : CacheOutcome.values()) {
+            application.countCacheOutcome(0, outcome);
+        }
+        traffic.cacheUsage.put("blog", CacheUsage.NONE);
         traffic.applications.add(application);
         ListenerCounters listener = new ListenerCounters("443", 1);
         for (HandshakeResult result : HandshakeResult.values()) {

@@ -2,7 +2,10 @@ package io.scrimplb.app.monitoring.metrics;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
+import io.scrimplb.proxy.telemetry.CacheUsage;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -36,6 +39,10 @@ final class TrafficCollector implements MultiCollector {
 
     /** The value of the {@code state} label for an endpoint that is healthy and in service. */
     private static final String FIT = "fit";
+
+    private static final String CACHE_REQUESTS = "scrimp_cache_requests_total";
+    private static final String CACHE_OBJECTS = "scrimp_cache_objects";
+    private static final String CACHE_BYTES = "scrimp_cache_bytes";
 
     private static final StatusClass[] CLASSES = StatusClass.values();
     private static final ErrorCause[] CAUSES = ErrorCause.values();
@@ -72,6 +79,7 @@ final class TrafficCollector implements MultiCollector {
         collectEndpoints(endpoints, snapshots);
         collectConditions(source.conditions(), snapshots);
         collectFaults(faults, snapshots);
+        collectCache(faults, source.cacheUsage(), snapshots);
         collectListeners(source.listeners(), snapshots);
         collectTable(snapshots);
         return snapshots.build();
@@ -188,6 +196,40 @@ final class TrafficCollector implements MultiCollector {
         others.keepMonotonic(errors);
         others.keepMonotonic(retries);
         snapshots.metricSnapshot(errors.counter()).metricSnapshot(retries.counter());
+    }
+
+    /** @param usage has an entry for each application whose cache is on */
+    private void collectCache(
+            Collection<ApplicationCounters> all, Map<String, CacheUsage> usage, MetricSnapshots.Builder snapshots) {
+        MetricFamily requests = new MetricFamily(
+                CACHE_REQUESTS,
+                "Requests to an application with a cache, by what the cache did.",
+                "app",
+                "kind",
+                "outcome");
+        MetricFamily objects = new MetricFamily(CACHE_OBJECTS, "Responses in the cache.", "app");
+        MetricFamily bytes = new MetricFamily(CACHE_BYTES, "Memory that the responses in the cache use.", "app");
+        for (ApplicationCounters counters : all) {
+            CacheUsage held = usage.get(counters.application());
+            if (held == null) {
+                continue;
+            }
+            String app = applications.label(counters.application());
+            for (CacheOutcome outcome : CacheOutcome.values()) {
+                long count = counters.cacheOutcomes(outcome);
+                // Dashboards divide the hits by all requests, so that series exists from the start.
+                if (count > 0 || outcome == CacheOutcome.HIT) {
+                    requests.add(count, app, KebabCase.of(outcome.kind()), outcome.label());
+                }
+            }
+            objects.add(held.objects(), app);
+            bytes.add(held.bytes(), app);
+        }
+        others.keepMonotonic(requests);
+        snapshots
+                .metricSnapshot(requests.counter())
+                .metricSnapshot(objects.gauge())
+                .metricSnapshot(bytes.gauge());
     }
 
     private static void collectListeners(Collection<ListenerCounters> all, MetricSnapshots.Builder snapshots) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.metrics;
 
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.CacheUsage;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -8,7 +9,9 @@ import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /** Traffic counters set by a test. */
@@ -18,6 +21,7 @@ public final class FakeTraffic implements TrafficCounters {
     public final List<ApplicationCounters> applications = new ArrayList<>();
     public final List<ListenerCounters> listeners = new ArrayList<>();
     public final List<UpstreamCondition> conditions = new ArrayList<>();
+    public final Map<String, CacheUsage> cacheUsage = new HashMap<>();
 
     @Override
     public Collection<RequestCounters> requests() {
@@ -54,5 +58,10 @@ public final class FakeTraffic implements TrafficCounters {
     @Override
     public long swaps() {
         return 9;
+    }
+
+    @Override
+    public Map<String, CacheUsage> cacheUsage() {
+        return cacheUsage;
     }
 }

@@ -12,6 +12,8 @@ import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
+import io.scrimplb.proxy.telemetry.CacheUsage;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -85,6 +87,27 @@ class MetricsTest {
         listener.received(0, 100);
         listener.sent(0, 2000);
         traffic.listeners.add(listener);
+    }
+
+    @Test
+    void anApplicationHasSeriesOfTheCacheOnlyWhileItsCacheIsOn() throws IOException {
+        someTraffic();
+        ApplicationCounters shop = new ApplicationCounters("shop", 2);
+        shop.countCacheOutcome(0, CacheOutcome.SETS_COOKIE);
+        shop.countCacheOutcome(1, CacheOutcome.SETS_COOKIE);
+        traffic.applications.add(shop);
+        traffic.cacheUsage.put("shop", new CacheUsage(3, 4_000));
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
+
+        assertThat(text().lines().filter(line -> line.startsWith("scrimp_cache")))
+                .containsExactlyInAnyOrder(
+                        "scrimp_cache_requests_total{app=\"shop\",kind=\"hit\",outcome=\"hit\"} 0.0",
+                        "scrimp_cache_requests_total{app=\"shop\",kind=\"not-stored\",outcome=\"sets-cookie\"} 2.0",
+                        "scrimp_cache_objects{app=\"shop\"} 3.0",
+                        "scrimp_cache_bytes{app=\"shop\"} 4000.0");
+
+        traffic.cacheUsage.clear();
+        assertThat(text()).doesNotContain("scrimp_cache");
     }
 
     @Test
