@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
 import io.scrimplb.app.monitoring.alert.AlertSources;
+import io.scrimplb.app.monitoring.api.CacheResources;
 import io.scrimplb.app.monitoring.api.DoctorResource;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
@@ -10,6 +11,7 @@ import io.scrimplb.app.monitoring.api.MachineResource;
 import io.scrimplb.app.monitoring.api.RequestResources;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
+import io.scrimplb.app.monitoring.cli.CacheCommand;
 import io.scrimplb.app.monitoring.cli.CertsCommand;
 import io.scrimplb.app.monitoring.cli.DoctorCommand;
 import io.scrimplb.app.monitoring.cli.EventsCommand;
@@ -29,6 +31,7 @@ import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.monitoring.metrics.MachineCollector;
+import io.scrimplb.app.monitoring.report.CachePurges;
 import io.scrimplb.app.monitoring.report.ConfigurationChanges;
 import io.scrimplb.app.monitoring.report.EventLog;
 import io.scrimplb.app.monitoring.report.FailureEvents;
@@ -89,7 +92,7 @@ public final class MonitoringModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("status", "certs", "logs", "events", "doctor", "test-alert");
+        return List.of("status", "certs", "logs", "cache", "events", "doctor", "test-alert");
     }
 
     @Override
@@ -98,6 +101,7 @@ public final class MonitoringModule implements FeatureModule {
             case "status" -> new StatusCommand(context).spec();
             case "certs" -> new CertsCommand(context).spec();
             case "logs" -> new LogsCommand(context).spec();
+            case "cache" -> new CacheCommand(context).spec();
             case "events" -> new EventsCommand(context).spec();
             case "doctor" -> new DoctorCommand(context).spec();
             case "test-alert" -> new TestAlertCommand(context).spec();
@@ -215,6 +219,7 @@ public final class MonitoringModule implements FeatureModule {
                 peers,
                 () -> routing.isSettled() && !alertConfig.get().webhooks().isEmpty());
         var overview = new Overview(fleet, spec, config::shared, () -> https(balancer));
+        var purges = new CachePurges(proxy::purgeCache, peers, balancer.roster());
         var machines = new MachineResource(
                 balancer.access(), fleet, balancer.conditions(), config::shared, balancer.control());
 
@@ -238,6 +243,7 @@ public final class MonitoringModule implements FeatureModule {
             to.addResources(ConsoleFiles.resources());
             to.addResources(new HistoryResources(fleet).all());
             to.addResources(new RequestResources(fleet, clock).all());
+            to.addResources(new CacheResources(fleet, purges, spec).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(seeds, to))));
@@ -245,7 +251,7 @@ public final class MonitoringModule implements FeatureModule {
                     name -> diagnostics.doctorOf(name, seeds, config.tls().ordersCertificates()),
                     (member, placement) -> cluster.joined().answer(member, placement)));
         });
-        balancer.add(monitor, fleet, alerts, machines, pages);
+        balancer.add(monitor, fleet, purges, alerts, machines, pages);
     }
 
     private static Overview.Https https(BalancerCore balancer) {

@@ -35,7 +35,9 @@ final class ScrimpProgram {
             Map.entry(
                     "This machine",
                     List.of("lb", "backend", "orchestrator", "demo", "config", "reload", "backup", "restore")),
-            Map.entry("Applications", List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance")),
+            Map.entry(
+                    "Applications",
+                    List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance", "cache")),
             Map.entry(
                     "Inspect",
                     List.of("status", "console", "logs", "events", "certs", "explain", "doctor", "test-alert")),
@@ -176,7 +178,7 @@ final class ScrimpProgram {
                 .versionHelp(true)
                 .description("Shows the version")
                 .build());
-        top.usageMessage().commandListHeading("").footerHeading("%n").width(100);
+        top.usageMessage().commandListHeading("").width(100);
         // The synopsis names both options, which leaves the screen to the commands.
         top.usageMessage().customSynopsis("scrimp [--help] [--version] COMMAND");
         top.usageMessage().sectionMap().remove(UsageMessageSpec.SECTION_KEY_OPTION_LIST);

@@ -72,6 +72,8 @@ final class ChangeEventsTest {
             "LogLevelTest",
             "DELETE log-level",
             "LogLevelTest",
+            "POST cache/{name}/purge",
+            "CacheCommandTest",
             "POST unconfirmed-routes",
             "ContainersIT",
             "POST orchestrator/forget",

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.accesslog;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Formats access log lines as JSON. Every line has all fields, with {@code null} for missing values, except that {@code
- * tls} is omitted for plaintext connections. {@code ts} is the start of the request (RFC 3339, UTC, milliseconds), and
+ * tls} is omitted for plaintext connections, and {@code cache} for requests that were not meant for a cache.
+ * {@code ts} is the start of the request (RFC 3339, UTC, milliseconds), and
  * the {@code t_*} fields are seconds with six decimals. Non-ASCII characters are escaped, so that a client cannot send
  * control characters to a terminal.
  */
@@ -50,6 +52,7 @@ final class JsonLineFormat implements LineFormat {
     private static final byte[] REQUEST_ID = ascii(",\"request_id\":");
     private static final byte[] USER_AGENT = ascii(",\"user_agent\":");
     private static final byte[] TLS = ascii(",\"tls\":");
+    private static final byte[] CACHE = ascii(",\"cache\":");
     private static final byte[] END = ascii("}\n");
     private static final byte[] NULL = ascii("null");
 
@@ -93,6 +96,10 @@ final class JsonLineFormat implements LineFormat {
         writeText(USER_AGENT, accessRecord.userAgent(), line);
         if (accessRecord.tls() != null) {
             writeText(TLS, accessRecord.tls(), line);
+        }
+        CacheOutcome cache = accessRecord.cache();
+        if (cache != null) {
+            writeText(CACHE, cache.label(), line);
         }
         line.put(END);
     }

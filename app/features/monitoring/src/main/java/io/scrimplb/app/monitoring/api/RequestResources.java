@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.monitoring.config.RequestLogConfig;
+import io.scrimplb.app.monitoring.report.CacheReport;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
@@ -15,6 +16,7 @@ import io.scrimplb.app.platform.admin.AdminRequest;
 import io.scrimplb.app.platform.admin.RequestRefusedException;
 import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.io.Json;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
@@ -23,6 +25,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The API resources of the request log. Thread-safe. */
 public final class RequestResources {
@@ -96,6 +100,15 @@ public final class RequestResources {
         }
         if (!Readings.text(request, "status").matches("([1-5]xx|0|[1-9][0-9]{2})?")) {
             throw new RequestRefusedException(400, "status must be a status such as 404, or a class such as 4xx");
+        }
+        String outcome = Readings.text(request, Field.CACHE.label());
+        if (!outcome.isEmpty() && CacheReport.describe(outcome).isEmpty()) {
+            throw new RequestRefusedException(
+                    400,
+                    "cache must be one of "
+                            + Stream.of(CacheOutcome.values())
+                                    .map(CacheOutcome::label)
+                                    .collect(Collectors.joining(", ")));
         }
         boolean isOperator = request.caller().access() == Access.OPERATE;
         Map<Field, String> values = new EnumMap<>(Field.class);

@@ -62,7 +62,8 @@ public final class LogsCommand {
             Field.USER_AGENT, "Only requests with exactly this user agent",
             Field.REFERRER, "Only requests with exactly this referrer",
             Field.USER, "Only requests by this logged-in user",
-            Field.STATUS, "Only this status, such as 404 or 4xx"));
+            Field.STATUS, "Only this status, such as 404 or 4xx",
+            Field.CACHE, "Only this outcome of the cache, such as hit"));
 
     /** @param unanswered names of the load balancers whose requests are missing */
     private record Log(List<RequestEntry> log, List<String> unanswered) {}
@@ -299,7 +300,7 @@ public final class LogsCommand {
     /** Formats a request as a human-readable line in the local time zone. */
     static String line(RequestEntry request) {
 
-        return "%s  %-12s %3s %6s  %s%s%s %s%s%s"
+        return "%s  %-12s %3s %6s  %s%s%s %s%s%s%s"
                 .formatted(
                         PeriodOptions.text(Instant.parse(request.time())),
                         Objects.requireNonNullElse(request.application(), "-"),
@@ -310,6 +311,7 @@ public final class LogsCommand {
                         request.method(),
                         request.url(),
                         request.error() == null ? "" : "  " + request.error(),
+                        request.cache() == null ? "" : "  cache: " + request.cache(),
                         request.omitted() > 0 ? "  (and " + request.omitted() + " that were only counted)" : "");
     }
 }

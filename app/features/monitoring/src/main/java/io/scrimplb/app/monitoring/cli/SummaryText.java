@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
+import io.scrimplb.app.monitoring.report.CacheReport;
 import io.scrimplb.app.monitoring.report.RequestSummary;
 import io.scrimplb.app.monitoring.requests.Field;
 import io.scrimplb.app.monitoring.requests.TopValues;
@@ -69,9 +70,14 @@ final class SummaryText {
                     Long.toString(value.requests()),
                     Long.toString(value.errors()),
                     FigureText.time(value.seconds() / (double) value.requests()),
-                    value.value());
+                    field == Field.CACHE ? withDescription(value.value()) : value.value());
         }
         return table.lines();
+    }
+
+    private static String withDescription(String outcome) {
+        return outcome
+                + CacheReport.describe(outcome).map(words -> ": " + words).orElse("");
     }
 
     private static String totals(RequestSummary summary) {

@@ -35,6 +35,8 @@ public enum FleetPart {
      * string for all traffic.
      */
     USAGE,
+    /** A {@link CacheReport} for the application that the argument names, or for all if it is empty. */
+    CACHE,
     /** The load of the load balancer's machine, and the number of requests in flight to each member. */
     MACHINES;
 

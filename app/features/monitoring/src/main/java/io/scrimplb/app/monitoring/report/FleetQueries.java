@@ -106,6 +106,11 @@ final class FleetQueries {
             case EVENTS -> events(Json.read(argument, EventQuery.class));
             case HISTORY -> history(Json.read(argument, HistoryQuery.class));
             case OVERVIEW -> overview(Json.read(argument, OverviewQuery.class));
+            case CACHE ->
+                new Query(
+                        () -> Entries.write(local.cache(argument)),
+                        answers ->
+                                Entries.write(CacheReport.merge(answers.byName().values())));
             case USAGE -> new Query(() -> usage.days(argument), answers -> usage.mergeDays(answers.byName()));
         };
     }

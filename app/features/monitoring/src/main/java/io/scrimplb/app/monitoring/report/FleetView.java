@@ -197,8 +197,8 @@ public final class FleetView implements Feature {
         CacheEntry cached = cached(part.label() + ' ' + argument);
         synchronized (cached) {
             ObjectNode answer = cached.answer.get();
-            // Somebody who has made a change expects to see its event.
-            long eventCount = part == FleetPart.EVENTS ? events.added() : 0;
+            // Somebody who has made a change expects to see its event, and an empty cache after a purge.
+            long eventCount = part == FleetPart.EVENTS || part == FleetPart.CACHE ? events.added() : 0;
             if (answer == null
                     || local.nanoTime() - cached.takenNanos > CACHE_NANOS
                     || eventCount != cached.eventCount) {

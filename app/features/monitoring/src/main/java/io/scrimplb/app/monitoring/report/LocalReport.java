@@ -132,6 +132,11 @@ public final class LocalReport {
     }
 
     /** @param only name of the only application to report; empty for all */
+    Stream<CacheReport> cache(String only) {
+        return CacheReport.of(traffic, only);
+    }
+
+    /** @param only name of the only application to report; empty for all */
     Stream<ApplicationEntry> applications(String only) {
         return only.isEmpty()
                 ? applications(status(), name -> true, MAX_DOMAINS)

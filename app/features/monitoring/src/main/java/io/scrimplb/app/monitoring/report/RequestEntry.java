@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param status 0 if there was no response
  * @param label the endpoint's display name
  * @param omitted the number of further requests that this one stands for
+ * @param cache the label of what the cache did; null if the request was not meant for a cache
+ * @param cacheDescription the same in words
  * @param loadBalancer the load balancer that handled the request; empty before the entries are merged
  */
 public record RequestEntry(
@@ -34,4 +36,6 @@ public record RequestEntry(
         @Nullable String user,
         @Nullable String userAgent,
         @Nullable String referrer,
+        @Nullable String cache,
+        @Nullable String cacheDescription,
         @JsonInclude(Include.NON_DEFAULT) String loadBalancer) {}

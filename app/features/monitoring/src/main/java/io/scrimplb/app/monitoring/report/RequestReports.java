@@ -112,6 +112,8 @@ public final class RequestReports {
                 text.apply(Field.USER),
                 text.apply(Field.USER_AGENT),
                 text.apply(Field.REFERRER),
+                text.apply(Field.CACHE),
+                CacheReport.describe(request.text(Field.CACHE)).orElse(null),
                 "");
     }
 
@@ -205,6 +207,7 @@ public final class RequestReports {
                                     TrafficStats.rounded(value.seconds())))
                             .toList());
         }
+        top.remove(Field.CACHE.label(), List.of());
         return top;
     }
 }

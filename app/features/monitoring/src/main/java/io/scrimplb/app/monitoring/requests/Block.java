@@ -21,12 +21,15 @@ import java.util.Optional;
  * <p>Texts and requests follow the header in any order. A text is stored before its first use. The block ends
  * at a zero or at an incomplete entry, so a crash loses only the entry that was being written. No request in the earlier
  * blocks of a file has ended after the base time.
+ *
+ * <p>Format 1 differs only in that its requests have no position for {@link Field#CACHE}.
  */
 final class Block {
     /** Maximum size, which lets a position fit in two bytes. A block holds about 700 requests. */
     static final int BYTES = 1 << 16;
 
-    static final byte FORMAT = 1;
+    static final byte FORMAT = 2;
+    private static final byte FORMAT_WITHOUT_CACHE = 1;
     static final byte TEXT = 1;
     static final byte FIRST_KIND = 2;
 
@@ -39,13 +42,16 @@ final class Block {
     private static final int RESPONSE = TOTAL + Integer.BYTES;
     private static final int WEIGHT = RESPONSE + Float.BYTES;
     private static final int TEXTS = WEIGHT + Integer.BYTES;
-    static final int REQUEST_BYTES = TEXTS + Field.ALL.size() * Character.BYTES;
+    static final int REQUEST_BYTES = requestBytes(Field.ALL.size());
 
-    static final int MAX_REQUESTS = BYTES / REQUEST_BYTES;
+    static final int MAX_REQUESTS = BYTES / requestBytes(Field.CACHE.ordinal());
 
     private final byte[] bytes;
     private final int length;
     private final long baseMillis;
+
+    /** The number of fields that a request has in the format of this block. */
+    private final int fields;
 
     /** The position of the current request. */
     private int request;
@@ -62,15 +68,22 @@ final class Block {
 
         this.length = length;
         this.baseMillis = ByteBuffer.wrap(bytes).getLong(BASE);
+        this.fields = bytes[0] == FORMAT_WITHOUT_CACHE ? Field.CACHE.ordinal() : Field.ALL.size();
+    }
+
+    private static int requestBytes(int fields) {
+        return TEXTS + fields * Character.BYTES;
     }
 
     /**
-     * Returns a reader that stands before the first request, or empty if the bytes are no block of this format.
+     * Returns a reader that stands before the first request, or empty if the bytes are no block of a known format.
      *
      * @param bytes an array of {@link #BYTES}
      */
     static Optional<Block> of(byte[] bytes, int length) {
-        return length >= HEADER_BYTES && bytes[0] == FORMAT ? Optional.of(new Block(bytes, length)) : Optional.empty();
+        return length >= HEADER_BYTES && (bytes[0] == FORMAT || bytes[0] == FORMAT_WITHOUT_CACHE)
+                ? Optional.of(new Block(bytes, length))
+                : Optional.empty();
     }
 
     long id() {
@@ -87,12 +100,14 @@ final class Block {
         while (next + 1 < length && bytes[next] == TEXT) {
             next += 2 + length(next + 1);
         }
-        if (next + REQUEST_BYTES > length || bytes[next] < FIRST_KIND || bytes[next] >= FIRST_KIND + Kind.ALL.size()) {
+        if (next + requestBytes(fields) > length
+                || bytes[next] < FIRST_KIND
+                || bytes[next] >= FIRST_KIND + Kind.ALL.size()) {
             return false;
         }
         request = next;
         kind = Kind.ALL.get(bytes[request] - FIRST_KIND);
-        next += REQUEST_BYTES;
+        next += requestBytes(fields);
         // A power failure can leave a request whose second half is zeros.
         return weight() > 0 && position(Field.STATUS) > 0;
     }
@@ -147,6 +162,9 @@ final class Block {
 
     /** Like {@link #position(Field)}, for the request at an earlier {@link #mark}. */
     int position(int mark, Field field) {
+        if (field.ordinal() >= fields) {
+            return 0;
+        }
         int at = mark + TEXTS + field.ordinal() * Character.BYTES;
         return (bytes[at] & 0xff) << 8 | (bytes[at + 1] & 0xff);
     }

@@ -27,7 +27,9 @@ public enum Field {
     ENDPOINT,
     /** The display name that the endpoint had at the time. */
     LABEL,
-    REQUEST_ID;
+    REQUEST_ID,
+    /** The label of the cache's outcome, or empty if the request was not meant for a cache. */
+    CACHE;
 
     static final List<Field> ALL = List.of(values());
 
@@ -36,7 +38,7 @@ public enum Field {
 
     /** The fields whose most frequent values a summary lists, and by which a query can be narrowed. */
     public static final List<Field> RANKED =
-            List.of(APPLICATION, HOST, PATH, CLIENT, USER_AGENT, REFERRER, USER, STATUS);
+            List.of(APPLICATION, HOST, PATH, CLIENT, USER_AGENT, REFERRER, USER, STATUS, CACHE);
 
     /** Returns the name of the field in the API and on the command line. */
     public String label() {

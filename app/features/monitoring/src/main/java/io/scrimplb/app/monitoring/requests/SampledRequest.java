@@ -88,6 +88,7 @@ public record SampledRequest(
             case ENDPOINT -> endpoint == null ? null : AddressText.of(endpoint);
             case LABEL -> endpoint == null ? null : labels.apply(AddressText.of(endpoint));
             case REQUEST_ID -> from.requestId();
+            case CACHE -> from.cache() == null ? null : from.cache().label();
         };
     }
 

@@ -131,12 +131,13 @@ public final class Tally implements Collector {
         return List.of(latencies);
     }
 
-    /** Returns the most frequent values of each field that the caller may see. */
+    /** Returns the most frequent values of each field that the caller may see, without the cache if it is unused. */
     public Map<Field, List<TopValues.Value>> top(int limit) {
         Map<Field, List<TopValues.Value>> top = new EnumMap<>(Field.class);
         for (int field = 0; field < fields.size(); field++) {
             top.put(fields.get(field), tops.get(field).top(limit));
         }
+        top.remove(Field.CACHE, List.of());
         return top;
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -42,10 +43,11 @@ class LineFormatTest {
     @Test
     void everyFieldIsDocumentedInThatOrder() throws IOException {
         JsonNode json = new ObjectMapper()
-                .readTree(line(new JsonLineFormat(address -> address), Records.full("/", "curl/8", "TLSv1.3")));
+                .readTree(line(new JsonLineFormat(address -> address), Records.cached(CacheOutcome.LAST_COPY)));
         List<String> rows = new ArrayList<>();
         json.fieldNames().forEachRemaining(field -> rows.add("| `" + field + "` |"));
 
+        assertThat(json.path("cache").asText()).isEqualTo("last-copy");
         assertThat(json.path("tls").asText()).isEqualTo("TLSv1.3");
         assertThat(Files.readString(Path.of("docs/reference/access-log.md"))).containsSubsequence(rows);
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,20 +18,29 @@ final class Records {
     }
 
     static AccessRecord by(String method, String path, String userAgent) {
-        return full(InetAddress.getLoopbackAddress(), method, path, userAgent, null);
+        return full(InetAddress.getLoopbackAddress(), method, path, userAgent, null, null);
     }
 
     /** @param tls version of TLS; null for clear text */
     static AccessRecord full(String path, String userAgent, @Nullable String tls) {
-        return full(InetAddress.getLoopbackAddress(), "GET", path, userAgent, tls);
+        return full(InetAddress.getLoopbackAddress(), "GET", path, userAgent, tls, null);
     }
 
     static AccessRecord from(InetAddress client, String path) {
-        return full(client, "GET", path, "curl", null);
+        return full(client, "GET", path, "curl", null, null);
+    }
+
+    static AccessRecord cached(CacheOutcome outcome) {
+        return full(InetAddress.getLoopbackAddress(), "GET", "/", "curl/8", "TLSv1.3", outcome);
     }
 
     private static AccessRecord full(
-            InetAddress client, String method, String path, String userAgent, @Nullable String tls) {
+            InetAddress client,
+            String method,
+            String path,
+            String userAgent,
+            @Nullable String tls,
+            @Nullable CacheOutcome cache) {
         return new AccessRecord(
                 START_MILLIS,
                 "blog",
@@ -55,7 +65,7 @@ final class Records {
                 "https://example.org/",
                 tls,
                 null,
-                null);
+                cache);
     }
 
     static AccessRecord incomplete() {

@@ -7,8 +7,10 @@ import io.scrimplb.app.monitoring.config.RequestLogConfig;
 import io.scrimplb.app.monitoring.requests.LogQuery.Period;
 import io.scrimplb.app.monitoring.requests.LogQuery.Scope;
 import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -354,10 +356,69 @@ final class RequestStoreTest {
                             "https://other.test/",
                             "10.0.0.1:3000",
                             "web1",
-                            "id");
+                            "id",
+                            "");
             assertThat(request.start()).isEqualTo(log.clock.instant().minusMillis(1_500));
             assertThat(request.responseSeconds()).isEqualTo(0.25f);
             assertThat(request.weight()).isEqualTo(3);
         });
+    }
+
+    @Test
+    void aFullBlockOfTheFirstFormatIsReadWholeBesideNewBlocks() throws IOException {
+        ByteBuffer block =
+                ByteBuffer.allocate(Block.BYTES).put((byte) 1).putLong(7).putLong(log.clock.millis());
+        char status = (char) block.put(Block.TEXT).position();
+        block.put((byte) 3).put("200".getBytes(StandardCharsets.US_ASCII));
+        int requests = 0;
+        for (; block.remaining() >= 47; requests++) {
+            block.put(Block.FIRST_KIND).putInt(0).putInt(1).putFloat(1).putInt(1);
+            for (int field = 0; field < 15; field++) {
+                block.putChar(field == 6 ? status : 0);
+            }
+        }
+        Files.createDirectories(log.directory);
+        Files.write(log.directory.resolve((log.clock.millis() - 1) + ".requests"), block.array());
+        log.send(1, visit -> visit.cache = CacheOutcome.HIT);
+        log.pass(Duration.ofSeconds(5));
+
+        assertThat(log.count(Map.of(Field.STATUS, "200"))).isEqualTo(requests + 1);
+        assertThat(log.count(Map.of(Field.CACHE, "hit"))).isOne();
+    }
+
+    @Test
+    void aFileOfTheSecondFormatCanBeRead() throws IOException {
+        Files.createDirectories(log.directory);
+        Files.write(
+                log.directory.resolve(log.clock.millis() + ".requests"),
+                Base64.getMimeDecoder().decode("""
+                AgAAAAAAAAAHAAABoftnGAABBGJsb2cBA0dFVAEIaHR0cHM6Ly8BCWJsb2cudGVzdAEFOjg0NDMBAi9hAQM1MDQBEHVwc3Ry
+                ZWFtLXRpbWVvdXQBCzIwMy4wLjExMy45AQRhbm5hAQRjdXJsARNodHRwczovL290aGVyLnRlc3QvAQ0xMC4wLjAuMTozMDAw
+                AQR3ZWIxAQJpZAEGZmFpbGVkBgAAAAAAAAXcPoAAAAAAAAMAEgAYAB0AJwAyADkAPQBCAFQAYQBnAG0AggCRAJcAmw==
+                """));
+
+        assertThat(log.list(Scope.FAILED, Map.of()))
+                .extracting(
+                        SampledRequest::url,
+                        request -> request.text(Field.REQUEST_ID),
+                        request -> request.text(Field.CACHE))
+                .containsExactly(tuple("https://blog.test:8443/a", "id", "failed"));
+    }
+
+    @Test
+    void theOutcomesOfTheCacheAreRankedOnlyIfThereAreAnyAndNarrowAQuery() {
+        visit("/uncached");
+        log.pass(Duration.ofSeconds(5));
+        assertThat(log.tally(Map.of()).top(10)).doesNotContainKey(Field.CACHE);
+
+        log.send(3, visit -> visit.cache = CacheOutcome.HIT);
+        log.send(1, visit -> visit.cache = CacheOutcome.SETS_COOKIE);
+        log.pass(Duration.ofSeconds(5));
+        log.start();
+
+        assertThat(log.tally(Map.of()).top(10).get(Field.CACHE))
+                .extracting(TopValues.Value::value, TopValues.Value::requests)
+                .containsExactly(tuple("hit", 3L), tuple("sets-cookie", 1L));
+        assertThat(log.list(Scope.ALL, Map.of(Field.CACHE, "sets-cookie"))).hasSize(1);
     }
 }

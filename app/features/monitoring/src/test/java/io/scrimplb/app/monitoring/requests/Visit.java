@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.requests;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import java.net.InetSocketAddress;
@@ -23,6 +24,7 @@ public final class Visit {
     public @Nullable String userAgent = "curl";
     public @Nullable String referrer;
     public @Nullable String user;
+    public @Nullable CacheOutcome cache;
     public String id = "id";
 
     /** Lets the request end at the given time, as an event loop does. */
@@ -54,7 +56,7 @@ public final class Visit {
                     referrer,
                     "TLSv1.3",
                     user,
-                    null));
+                    cache));
         }
     }
 }

@@ -33,6 +33,7 @@ paths:
         - {$ref: "#/components/parameters/LogUserAgent"}
         - {$ref: "#/components/parameters/LogReferrer"}
         - {$ref: "#/components/parameters/LogUser"}
+        - {$ref: "#/components/parameters/LogCache"}
         - {$ref: "#/components/parameters/LogFilter"}
         - name: within
           in: query
@@ -68,6 +69,7 @@ paths:
         - {$ref: "#/components/parameters/LogUserAgent"}
         - {$ref: "#/components/parameters/LogReferrer"}
         - {$ref: "#/components/parameters/LogUser"}
+        - {$ref: "#/components/parameters/LogCache"}
         - {$ref: "#/components/parameters/LogFilter"}
         - name: within
           in: query
@@ -150,6 +152,11 @@ components:
       in: query
       description: Only requests by this logged-in user. Needs an operator
       schema: {type: string}
+    LogCache:
+      name: cache
+      in: query
+      description: Only requests with this outcome of the cache, such as `hit` or `sets-cookie`
+      schema: {type: string}
     LogFilter:
       name: filter
       in: query
@@ -177,6 +184,8 @@ components:
         user: {type: string, description: "Who was logged in. Only in the log, and only for operators"}
         user-agent: {type: string}
         referrer: {type: string, description: Without its query}
+        cache: {type: string, description: "What the cache did, such as `hit`. Absent if the request was not meant for a cache"}
+        cache-description: {type: string, description: The outcome of the cache in words}
         serial: {type: integer, description: "Sequence number, counted per load balancer process. It changes when the log is thinned"}
         omitted: {type: integer, description: "Number of similar requests that were only counted, and that this one stands for"}
         load-balancer: {type: string}
@@ -219,7 +228,7 @@ components:
                 p95-seconds: {type: number}
             top:
               type: object
-              description: The most frequent values of application, host, path, client, user-agent, referrer, user and status
+              description: The most frequent values of application, host, path, client, user-agent, referrer, user and status, and of cache if it was used
               additionalProperties: {type: array, items: {$ref: "#/components/schemas/TopValue"}}
             estimated: {type: boolean, description: Whether the counts in `top` are estimates}
             events: {type: array, description: "The last 200, oldest first", items: {$ref: "#/components/schemas/Event"}}
