@@ -77,6 +77,7 @@ declare namespace Api {
     'application-port'?: number | string;
     'backend-tls'?: { insecure?: boolean | string; ca?: string };
     balance?: string | { policy?: string };
+    cache?: boolean | string;
     container?: string;
     domain?: string | string[];
     domains?: string | string[];
@@ -105,6 +106,7 @@ declare namespace Api {
 
     [call: `GET reference/${string}`]: Reference;
     [call: `GET wildcards/${string}/delegation`]: Get<'wildcards/{name}/delegation'>;
+    [call: `POST cache/${string}/purge`]: Described<'POST', 'cache/{name}/purge'>;
     [call: `POST certificates/${string}/renew`]: Described<'POST', 'certificates/{name}/renew'>;
     [call: `DELETE uploaded-certificates/${string}`]: UploadChange;
     'GET applications': With<Get<'applications'>, { applications: Application[] }>;

@@ -19,6 +19,7 @@ async function requestFor(settings, changes, more = {}) {
     'GET containers': { containers: [] },
     'GET applications': { applications: [] },
     'GET config': { documents: [] },
+    'GET cache?application=wiki': { cache: [] },
     'POST password-hashes': { hash: '$2y$new' },
     'GET application-settings/wiki': { settings, revision: 'r1', editable: true, access, inherited: [], ...more },
   });
@@ -79,4 +80,11 @@ test('a site becomes a redirect and comes back, with its container and its healt
   assert.deepEqual(await changesOf(site, { place: 'redirect', location: redirect }), { redirect });
   assert.deepEqual(await changesOf({ ...site, redirect }, { place: 'container' }), { redirect: null });
   assert.deepEqual(await changesOf({ ...site, redirect }, { place: 'local' }), { redirect: null, container: null });
+});
+
+test('the cache is sent only when it is changed, and off is false, so that no default turns it on again', async () => {
+  assert.deepEqual(await changesOf(FILE, { cache: 'headers' }), { cache: true });
+  assert.deepEqual(await changesOf(FILE, { cache: 'lifetime', cacheLifetime: ' 1m ' }), { cache: '1m' });
+  assert.deepEqual(await changesOf({ ...FILE, cache: '5s' }, { cache: 'off' }), { cache: false });
+  for (const cache of [true, 'true', false, '5s']) assert.equal(await requestFor({ ...FILE, cache }, {}), null);
 });

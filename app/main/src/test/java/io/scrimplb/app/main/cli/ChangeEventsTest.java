@@ -72,8 +72,6 @@ final class ChangeEventsTest {
             "LogLevelTest",
             "DELETE log-level",
             "LogLevelTest",
-            "POST cache/{name}/purge",
-            "CacheCommandTest",
             "POST unconfirmed-routes",
             "ContainersIT",
             "POST orchestrator/forget",
@@ -133,6 +131,7 @@ final class ChangeEventsTest {
         changeCertificates();
         changeDocuments();
         changeApplications();
+        purgeTheCache();
         reload();
         changeDeployments();
         changeRollouts();
@@ -211,6 +210,19 @@ final class ChangeEventsTest {
                 sentence);
 
         assertEvent("DELETE application-settings/notes", "", sentence);
+    }
+
+    private void purgeTheCache() throws IOException {
+        assertThat(assertNoEvent("POST cache/unknown/purge", "").status()).isEqualTo(404);
+        assertThat(assertNoEvent("POST cache/blog/purge", "").status()).isEqualTo(409);
+        send(
+                "PUT config/static-backends/news",
+                "{'address': '127.0.0.1:" + port + "', 'domains': 'news.test', 'cache': true}");
+        await().until(() -> lb.plain("news.test", "GET /").status() == 200);
+        assertThat(assertNoEvent("POST cache/news/purge?dry-run=true", "").status())
+                .isEqualTo(400);
+        assertEvent("POST cache/news/purge", "", "news cache purged by admin: 0 objects (0 B) on 1 load balancer");
+        send("DELETE config/static-backends/news", "");
     }
 
     private void reload() throws IOException {

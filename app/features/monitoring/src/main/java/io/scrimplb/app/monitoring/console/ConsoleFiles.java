@@ -45,6 +45,7 @@ public final class ConsoleFiles {
             script("titles.js"),
             script("applications.js"),
             script("application.js"),
+            script("cache.js"),
             script("editor.js"),
             script("editor-move.js"),
             script("editor-plan.js"),

@@ -2,6 +2,7 @@
 
 import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
+import { CacheCard } from './cache.js';
 import { DailyUsage, TrafficCard } from './charts.js';
 import { load as loadForm } from './editor-plan.js';
 import { RecentEvents } from './events.js';
@@ -420,7 +421,11 @@ export function ApplicationPage({ route }) {
     ${needsFullWidth && instances}
     <div class="columns halves">
       <${Settings} application=${application} />
-      <div>${!needsFullWidth && instances}<${Traffic} application=${application} /></div>
+      <div>
+        ${!needsFullWidth && instances}
+        <${Traffic} application=${application} />
+        ${isHttp(application) && html`<${CacheCard} name=${name} />`}
+      </div>
     </div>
     <${RecentEvents} application=${name} />`;
 }

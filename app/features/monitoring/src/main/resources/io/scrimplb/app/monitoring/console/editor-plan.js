@@ -1,6 +1,6 @@
 // Reads what the editor begins with, and turns its fields into the one request that saves them. The load balancer
 // chooses where each setting is saved.
-import { applicationPath, find, read, send, settingsPath } from './api.js';
+import { applicationPath, find, read, send, settingsPath, withQuery } from './api.js';
 import { list, words } from './format.js';
 import {
   ABSENT_MACHINE,
@@ -31,6 +31,7 @@ import {
  * @property {Api.Application | null} [application]
  * @property {Api.Access | null} [access] if a change in the form replaces what its definition sets
  * @property {Api.Access['inherited']} [inherited] the filters that it has from other applications
+ * @property {boolean} [isCached] whether its cache is on, which a label, a filter or a default may have decided
  * @property {Api.Definition | null} [definition] the definition that is in force
  */
 
@@ -57,10 +58,11 @@ export async function load(name, session) {
     const place = hasContainers ? 'container' : session.owner ? 'local' : 'address';
     return { machines, takenNames: await readTakenNames(), values: { ...BLANK, place } };
   }
-  const [saved, application, definition] = await Promise.all([
+  const [saved, application, definition, { cache }] = await Promise.all([
     read(settingsPath(name)),
     find(applicationPath(name)),
     find(`effective-config/${encodeURIComponent(name)}/definition`),
+    read(withQuery('cache', { application: name })),
   ]);
   const host = machines.find(one => one.member && one.member === definition?.member);
   const machine = host ? machineKey(host) : ABSENT_MACHINE;
@@ -81,6 +83,7 @@ export async function load(name, session) {
     access: saved['has-shared-access'] || hasUserFilter ? saved.access : null,
     inherited: saved.inherited,
     definition,
+    isCached: cache.length > 0,
     values: { ...values, place: location ? 'redirect' : values.place },
   };
 }
@@ -137,6 +140,7 @@ export function missing(values, start, wantsHttps) {
       'user and password',
     speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
     speaksHttp(values) && values.headers.some(row => row.name && !row.value) && 'the value of the header',
+    speaksHttp(values) && values.cache === 'lifetime' && !values.cacheLifetime.trim() && 'the lifetime',
   ].filter(Boolean);
   return needs.length ? `Fill in ${list(needs)}.` : null;
 }

@@ -21,6 +21,7 @@ const FIELDS = {
   'login.groups': 'groups',
   'protected-paths': 'protectedPaths',
   header: 'header-name',
+  cache: 'cacheLifetime',
   'health.path': 'checkPath',
   'health.interval': 'checkInterval',
 };

@@ -1,4 +1,4 @@
-// The fields of the editor for the everyday settings: who may use an application, its headers and its health check.
+// The fields of the editor for the everyday settings: who may use an application, its headers, cache and health check.
 import { applicationPath, find, read, readAccess, withQuery } from './api.js';
 import { ask } from './changes.js';
 import { PROTECTION } from './facts.js';
@@ -308,6 +308,30 @@ export const ResponseHeaders = ({ field }) => html`
   <fieldset><legend>Response headers</legend>
     <${Rows} ...${field('headers')} name="header" blank=${{ name: '', value: '' }} fields=${headerFields} />
   </fieldset>`;
+
+/** @param {SectionProps} props */
+export function Caching({ values, field, start }) {
+  const isUnset = start.values.cache === 'unset';
+  // Without the key, a label, a filter or the defaults decide. Usually they leave the cache off.
+  const isOffAnyway = isUnset && start.saved && !start.isCached;
+  /** @type {[Values['cache'], string][]} */
+  const options = [
+    [isOffAnyway ? 'unset' : 'off', 'Off'],
+    ['headers', 'By its headers'],
+    ['lifetime', 'With a lifetime'],
+  ];
+  if (isUnset && !isOffAnyway) options.unshift(['unset', start.saved ? 'As set elsewhere' : 'Default']);
+  const lifetime = html`
+    <${Field} label="Lifetime" placeholder="5s" required ...${field('cacheLifetime')}
+      hint="For successful responses that state none. Visitors may see a page that is this old." />`;
+  const note = html`<p class="dim">Stores the responses whose headers allow it, such as Cache-Control: max-age.</p>`;
+  return html`
+    <fieldset><legend>Cache</legend>
+      <${Switch} ...${field('cache')} options=${options} />
+      ${values.cache === 'headers' && note}
+      ${values.cache === 'lifetime' && lifetime}
+    </fieldset>`;
+}
 
 /** @param {SectionProps} props */
 export function Health({ values, field }) {

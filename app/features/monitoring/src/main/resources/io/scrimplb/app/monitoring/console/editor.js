@@ -7,7 +7,7 @@ import { beforeMove, existingApplication, isMove, prepareMove } from './editor-m
 import { hashPasswords, load, missing, plan } from './editor-plan.js';
 import { atFields, checkTarget } from './editor-refusal.js';
 import { FixedRoute, Https, machineOptions, PathAndPort, RouteFields } from './editor-route.js';
-import { Access, Health, ResponseHeaders, TYPING } from './editor-settings.js';
+import { Access, Caching, Health, ResponseHeaders, TYPING } from './editor-settings.js';
 import { yaml } from './format.js';
 import { useInvitationHost } from './machines.js';
 import {
@@ -237,8 +237,9 @@ function Form({ start, query, onPrepared }) {
       : html`<${RouteFields} ...${section} />`;
   const saving = remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save';
   const action = moves ? `Move to ${invites ? 'a new machine' : machine || 'this machine'}` : saving;
-  const { path, listenPort, headers, check } = start.values;
-  const hasMore = Boolean(path || headers.length || check || (listenPort && !takesWholePort(start.values)));
+  const { path, listenPort, headers, check, cache } = start.values;
+  const hasPort = listenPort && !takesWholePort(start.values);
+  const hasMore = Boolean(path || headers.length || check || cache !== 'unset' || hasPort);
   return html`
     <form class="card" ref=${form} onSubmit=${submit}>
       ${route}
@@ -251,6 +252,7 @@ function Form({ start, query, onPrepared }) {
         <div>
           <${PathAndPort} ...${section} />
           ${speaksHttp(values) && html`<${ResponseHeaders} ...${section} />`}
+          ${speaksHttp(values) && values.place !== 'redirect' && html`<${Caching} ...${section} />`}
           ${hasChecks(values) && html`<${Health} ...${section} />`}
           <${EquivalentYaml} values=${moves ? beforeMove(values, start) : values} start=${start} hashes=${hashes} />
         </div>

@@ -59,6 +59,12 @@ const ERROR_CAUSES = {
 /** @param {string} code */
 export const causeInWords = code => ERROR_CAUSES[code] ?? code.replaceAll('-', ' ');
 
+/** The labels of CacheOutcome that are no reason why a response was not stored. */
+const CACHED = ['hit', 'collapsed', 'stale', 'last-copy', 'revalidated', 'stored'];
+
+/** @param {string} label of what the cache did with a request */
+export const outcomeInWords = label => `${CACHED.includes(label) ? '' : 'not stored: '}${label.replaceAll('-', ' ')}`;
+
 /**
  * Prepares a text of the API for the reader, who does not know our internal names.
  *

@@ -1,7 +1,7 @@
 // The requests of a period, added up: over time, and by what they had in common.
 import { Chart, MEASURES } from './charts.js';
 import { Lines, story } from './events.js';
-import { count, duration, list, localTimes, moment, plural } from './format.js';
+import { count, duration, list, localTimes, moment, outcomeInWords, plural } from './format.js';
 import { banClients } from './lists.js';
 import { titleOf } from './titles.js';
 import { Card, Figures, html, linkWith, Pending, Stale, Switch, useCanChange, useState } from './ui.js';
@@ -20,6 +20,7 @@ export const FIELDS = {
   referrer: ['Referrer', 'Referrers'],
   user: ['User', 'Users'],
   status: ['Status', 'Statuses'],
+  cache: ['Cache', 'Cache'],
 };
 export const FIELD_NAMES = /** @type {FieldName[]} */ (Object.keys(FIELDS));
 
@@ -31,9 +32,11 @@ const FEW = 5; // values in a list, until more are asked for
 export const valueInWords = (field, value) =>
   field === 'application'
     ? titleOf(value)
-    : (field === 'status' && value === '0') || (field === 'user-agent' && value === '-')
-      ? 'none'
-      : value;
+    : field === 'cache'
+      ? outcomeInWords(value)
+      : (field === 'status' && value === '0') || (field === 'user-agent' && value === '-')
+        ? 'none'
+        : value;
 
 /** @param {{ unanswered: string[] }} props */
 export const Missing = ({ unanswered }) =>

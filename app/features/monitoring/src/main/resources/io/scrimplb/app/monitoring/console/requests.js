@@ -1,6 +1,17 @@
 // The requests of the last week, and why a request goes where it goes.
 import { read, withQuery } from './api.js';
-import { capital, causeInWords, count, date, day, duration, exactClock, percent, readable } from './format.js';
+import {
+  capital,
+  causeInWords,
+  count,
+  date,
+  day,
+  duration,
+  exactClock,
+  outcomeInWords,
+  percent,
+  readable,
+} from './format.js';
 import { FIELD_NAMES, FIELDS, Missing, PeriodEvents, Summary, valueInWords } from './request-summary.js';
 import { filterInWords } from './setting-words.js';
 import { titleOf } from './titles.js';
@@ -151,6 +162,7 @@ function explain(request) {
     close => html`
     ${pairs([
       ['Answer', `${status || 'None'} after ${duration(request['duration-seconds'])}. ${outcome}`],
+      ['Cache', capital(request['cache-description'] ?? '')],
       ['Time', `${day(request.time)}, ${exactClock(request.time)}`],
       ['Client', request.client],
       ['User', request.user],
@@ -231,6 +243,7 @@ export function RequestList({ query, most, brief, paused }) {
         ['Request', link],
         ['Status', one => html`<span class=${level(one)}>${statusInWords(one)}</span>`],
         !brief && ['Answered by', one => one.label ?? 'load balancer'],
+        !brief && log.some(one => one.cache) && ['Cache', one => one.cache && outcomeInWords(one.cache)],
         !brief && log.some(one => one.client) && ['Client', one => one.client],
         ['Took', one => duration(one['duration-seconds']), 'number'],
         [

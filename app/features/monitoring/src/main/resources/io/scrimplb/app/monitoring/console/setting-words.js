@@ -40,6 +40,10 @@ const time = value =>
     )
     .trim();
 
+/** @type {Wording} */
+const caching = value =>
+  /^\d/.test(value) ? `by its headers, or else for ${time(value)}` : isYes(value) ? 'by its headers' : 'no';
+
 /**
  * In powers of 1,024, as the configuration counts them.
  *
@@ -162,6 +166,7 @@ const WORDS = {
   'rewrite.path': ['Target gets the path'],
   'rewrite.host': ['Target gets the host'],
   compress: ['Compression', yesOrNo],
+  cache: ['Cache', caching],
   'error-pages': ['Error pages'],
   'error-pages.*': ['Status', pageExcerpt],
   'replace-errors': ["Error pages replace the target's own", yesOrNo],

@@ -39,6 +39,8 @@ export const BLANK = {
   protectedPaths: '',
   public: false,
   headers: /** @type {Header[]} */ ([]),
+  cache: /** @type {'unset' | 'off' | 'headers' | 'lifetime'} */ ('unset'),
+  cacheLifetime: '5s',
   check: false,
   checkPath: '',
   checkInterval: '',
@@ -158,6 +160,20 @@ const orNothing = values => (values.length ? values : undefined);
 const pairOf = text => text.split(/:\s*(.*)/, 2);
 
 /**
+ * @param {Api.Keys['cache']} value
+ * @returns {Partial<Values>}
+ */
+function cacheFields(value) {
+  if (value == null) return {};
+  if (isYes(value)) return { cache: 'headers' };
+  return /^\d/.test(String(value)) ? { cache: 'lifetime', cacheLifetime: String(value) } : { cache: 'off' };
+}
+
+/** @param {Values} values */
+const cacheOf = ({ cache, cacheLifetime }) =>
+  ({ unset: undefined, off: false, headers: true, lifetime: cacheLifetime.trim() })[cache];
+
+/**
  * The fields for the everyday settings and the health check.
  *
  * @param {Api.Keys} [keys]
@@ -181,6 +197,7 @@ export function settingFields(keys = {}) {
     headers: listOf(header)
       .map(pairOf)
       .map(([name, value]) => ({ name, value })),
+    ...cacheFields(keys.cache),
     check: Boolean(health),
     checkPath: health?.path ?? '',
     checkInterval: health?.interval ?? '',
@@ -287,6 +304,7 @@ export function settingsOf(values, before, hashOf) {
     password: values.login === 'password' ? lines : undefined,
     login: values.login === 'service' ? loginOf(values, before.login) : hiddenLogin,
     header: orNothing(values.headers.filter(row => row.name).map(row => `${row.name}: ${row.value}`)),
+    cache: cacheOf(values),
   };
   const health = {
     ...before.health,
@@ -297,7 +315,7 @@ export function settingsOf(values, before, hashOf) {
     allow: accessList(words(values.allow), before.allow),
     'protected-paths': protectsHttp(values) ? orNothing(pathsIn(values.protectedPaths)) : undefined,
     public: values.public || undefined,
-    ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined }),
+    ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined, cache: undefined }),
     health: values.check && hasChecks(values) ? health : undefined,
   };
 }
