@@ -22,6 +22,8 @@ import java.util.Optional;
  * @param content present if the endpoint serves a directory or Unix socket
  * @param unproven whether the endpoint has not passed a check that somebody else runs. If so, it is a last resort
  * @param capacity the size of the server, if no member reports its load
+ * @param instance changes when the program at the address is replaced, so that its cached responses are dropped; may be
+ *     empty
  */
 public record EndpointSpec(
         String member,
@@ -36,7 +38,8 @@ public record EndpointSpec(
         String name,
         Optional<LocalContent> content,
         boolean unproven,
-        Optional<Capacity> capacity) {
+        Optional<Capacity> capacity,
+        String instance) {
     /**
      * The value of {@code member} for an endpoint that no cluster member has announced, because it is defined in the
      * load balancer's own configuration.
@@ -62,6 +65,26 @@ public record EndpointSpec(
                     host.isLoopbackAddress() ? InetAddress.getLoopbackAddress() : canonical,
                     content.map(LocalContent::id).orElseGet(() -> Integer.toString(address.getPort())));
         }
+    }
+
+    /** An endpoint whose instances are not told apart. */
+    public EndpointSpec(
+            String member,
+            InetSocketAddress address,
+            int weight,
+            boolean suspected,
+            boolean leaving,
+            AdminState state,
+            String version,
+            Optional<ChildSpec> child,
+            Optional<HealthCheckSpec> check,
+            String name,
+            Optional<LocalContent> content,
+            boolean unproven,
+            Optional<Capacity> capacity) {
+        this(
+                member, address, weight, suspected, leaving, state, version, child, check, name, content, unproven,
+                capacity, "");
     }
 
     /** An endpoint without a name. */

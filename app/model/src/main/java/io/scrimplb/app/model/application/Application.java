@@ -257,6 +257,11 @@ public record Application(
         return withOptions(options.withSettings(settings));
     }
 
+    /** Returns a copy whose {@linkplain ApplicationOptions#instance instance} also changes with the given mark. */
+    public Application asInstance(String mark) {
+        return withOptions(options.withInstance(options.instance().isEmpty() ? mark : options.instance() + '/' + mark));
+    }
+
     /** Returns a copy that reaches the same target at the given port and named endpoint. */
     public Application at(int port, @Nullable NamedEndpoint other) {
         return withPort(port).with(copy -> copy.endpoint = other);

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param content the directory or Unix socket being served, or null for an application with its own port
  * @param definedIn the file or container that defines the application, or empty if unknown. This unverified text is
  *     only for display
+ * @param instance changes when the program is replaced although its definition and address stay the same, as in a deploy
+ *     that restarts it. Empty, or an opaque text of at most {@link #MAX_INSTANCE_CHARS} characters
  */
 public record ApplicationOptions(
         @Nullable BackendTls backendTls,
@@ -23,7 +25,10 @@ public record ApplicationOptions(
         SettingsLayer settings,
         List<String> compatibleWith,
         @Nullable Content content,
-        String definedIn) {
+        String definedIn,
+        String instance) {
+    public static final int MAX_INSTANCE_CHARS = 64;
+
     /** Options with all values at their defaults. */
     public static final ApplicationOptions NONE =
             new ApplicationOptions(null, null, null, SettingsLayer.NONE, List.of(), null, "");
@@ -32,20 +37,41 @@ public record ApplicationOptions(
         compatibleWith = List.copyOf(compatibleWith);
     }
 
+    /** Creates options without an {@link #instance}. */
+    public ApplicationOptions(
+            @Nullable BackendTls backendTls,
+            @Nullable ProxyProtocol proxyProtocol,
+            @Nullable Hsts hsts,
+            SettingsLayer settings,
+            List<String> compatibleWith,
+            @Nullable Content content,
+            String definedIn) {
+        this(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, "");
+    }
+
+    public ApplicationOptions withInstance(String instance) {
+        return new ApplicationOptions(
+                backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, instance);
+    }
+
     public ApplicationOptions withHsts(@Nullable Hsts hsts) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
+        return new ApplicationOptions(
+                backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, instance);
     }
 
     public ApplicationOptions withSettings(SettingsLayer settings) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
+        return new ApplicationOptions(
+                backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, instance);
     }
 
     public ApplicationOptions withContent(@Nullable Content content) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
+        return new ApplicationOptions(
+                backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, instance);
     }
 
     public ApplicationOptions withDefinedIn(String definedIn) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
+        return new ApplicationOptions(
+                backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn, instance);
     }
 
     /**

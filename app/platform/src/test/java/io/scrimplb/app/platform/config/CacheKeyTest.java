@@ -121,6 +121,19 @@ final class CacheKeyTest {
     }
 
     @Test
+    void anAnnouncementNamesTheInstanceWithinALimit() {
+        Application blog = Application.named("blog").withPort(3000);
+        var valid = new Announcement(1, null, List.of(blog.asInstance("x".repeat(64))));
+        var invalid = new Announcement(1, null, List.of(blog.asInstance("x".repeat(65))));
+
+        assertThat(AnnouncementCodec.decode(AnnouncementCodec.encode(valid), Claims.UNLIMITED))
+                .isEqualTo(valid);
+        assertThat(AnnouncementCodec.decode(AnnouncementCodec.encode(invalid), Claims.UNLIMITED)
+                        .refusals())
+                .containsExactly("application blog: the name of its instance is too long");
+    }
+
+    @Test
     void theSharedConfigurationSetsItForOneApplicationOrForAll() {
         SharedConfigReader.Result result = SharedConfigReader.read(Map.of(
                 "applications", Map.of("a", "{\"cache\": \"5s\"}"),

@@ -78,8 +78,13 @@ final class ContainerTable {
         static final Result NONE = new Result(List.of(), List.of(), Map.of());
     }
 
-    /** The address of a ready container, and whether the container passes its health check or has none. */
-    record Place(NetworkPath networkPath, boolean healthy) {
+    /**
+     * The address of a ready container.
+     *
+     * @param healthy whether the container passes its health check or has none
+     * @param created tells the container from an earlier one with the same name and address
+     */
+    record Place(NetworkPath networkPath, boolean healthy, Instant created) {
         Application applyTo(Application definition, NamedEndpoint endpoint) {
             return networkPath.applyTo(definition, endpoint.withUnhealthy(!healthy));
         }
@@ -227,7 +232,7 @@ final class ContainerTable {
                 .flatMap(holder -> Optional.ofNullable(entry.searches.get(new PortNumber(port, udp)))
                         .flatMap(Search::found)
                         .filter(path -> path.leadsTo(holder.networking(), port, udp)))
-                .map(path -> new Place(path, entry.container.state() == State.RUNNING));
+                .map(path -> new Place(path, entry.container.state() == State.RUNNING, entry.container.created()));
     }
 
     private Optional<Place> placeOf(Entry entry, Labelled application) {

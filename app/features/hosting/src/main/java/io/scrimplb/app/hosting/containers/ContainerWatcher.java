@@ -317,7 +317,8 @@ public final class ContainerWatcher implements AutoCloseable {
         ContainerTable.Place found = targetAddresses.get(target);
         return found == null
                 ? definition.at(Application.NO_PORT, endpoint.withStarting(startingTargets.contains(target)))
-                : found.applyTo(definition, endpoint);
+                : found.applyTo(definition, endpoint)
+                        .asInstance(Long.toString(found.created().toEpochMilli()));
     }
 
     /** Returns whether a definition names a container that is missing or stopped. */

@@ -28,6 +28,11 @@ interface Deploy {
         return false;
     }
 
+    /** Returns the applications that this deploy may have replaced by now without changing their endpoints. */
+    default Set<String> restarted() {
+        return Set.of();
+    }
+
     /** Called when the caller's command has exited. Repeated calls have no effect. */
     default void commandEnded(boolean succeeded, long nowNanos) {}
 }

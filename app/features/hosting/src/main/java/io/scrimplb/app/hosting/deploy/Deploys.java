@@ -64,6 +64,12 @@ public final class Deploys implements Feature, MembershipEvents {
     /** The latest deploy of each application. Finished deploys are kept so that the CLI can fetch the result. */
     private final Map<String, Deploy> deploys = new HashMap<>();
 
+    /** The {@link #deploys} that are counted in {@link #restarts}. */
+    private final Set<Deploy> restarted = new HashSet<>();
+
+    /** See {@link Overlay#restarts}. */
+    private final Map<String, Integer> restarts = new HashMap<>();
+
     private Map<String, List<Application>> followed = Map.of();
     private List<String> containerCanaries = List.of();
     private Worker.Scheduled next = Worker.Scheduled.NONE;
@@ -89,7 +95,7 @@ public final class Deploys implements Feature, MembershipEvents {
         context.addProblems(sleepers::problems);
         records.read();
         active = !records.all().isEmpty();
-        host.use(new Overlay(records.all(), Map.of(), Set.of(), Set.of()));
+        host.use(new Overlay(records.all(), Map.of(), Set.of(), Set.of(), Map.of()));
     }
 
     @Override
@@ -510,6 +516,12 @@ public final class Deploys implements Feature, MembershipEvents {
                 extras.put(name, deploy.extras(name));
             }
         });
+        for (Deploy deploy : deploys.values()) {
+            if (!deploy.restarted().isEmpty() && restarted.add(deploy)) {
+                deploy.restarted().forEach(name -> restarts.merge(name, 1, Integer::sum));
+            }
+        }
+        restarted.retainAll(deploys.values());
         active = !modes.isEmpty()
                 || !records.all().isEmpty()
                 || !sleepers.problems().isEmpty();
@@ -522,7 +534,8 @@ public final class Deploys implements Feature, MembershipEvents {
                 records.all(),
                 extras,
                 sleepers.applications(Sleeper::isAwake),
-                sleepers.applications(Sleeper::isWarming)));
+                sleepers.applications(Sleeper::isWarming),
+                Map.copyOf(restarts)));
         host.hold(modes, sleepers.applications(sleeper -> sleeper.startFailure().isPresent()));
         deploys.values().forEach(deploy -> deploy.progress().publish());
     }

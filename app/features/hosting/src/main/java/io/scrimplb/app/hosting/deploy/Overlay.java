@@ -18,14 +18,20 @@ import java.util.stream.Collectors;
  *
  * @param awake the sleep-enabled applications that are currently serving
  * @param starting the sleep-enabled applications that are waiting to pass a health check
+ * @param restarts how often a deploy has restarted each application in place. The number is announced, so that the
+ *     load balancers drop the application's cached responses
  */
 public record Overlay(
-        Map<String, DeployRecord> records, Map<String, Extras> extras, Set<String> awake, Set<String> starting) {
+        Map<String, DeployRecord> records,
+        Map<String, Extras> extras,
+        Set<String> awake,
+        Set<String> starting,
+        Map<String, Integer> restarts) {
     /**
      * The overlay used at startup, before any runtime state is known. It assumes that applications configured to stop
      * when idle ({@code sleep-after}) are currently stopped.
      */
-    public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of());
+    public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of(), Map.of());
 
     /**
      * Placeholder port for a stopped application that has no port of its own. This is the discard port (RFC 863), and
@@ -130,7 +136,9 @@ public record Overlay(
             to.announced().add(stopped(endpoints.isEmpty() ? extra.kept().orElseThrow() : endpoints.get(0)));
             to.hidden().addAll(starting.contains(name) ? endpoints : List.of());
         } else {
-            to.announced().addAll(endpoints);
+            Integer count = restarts.get(name);
+            endpoints.forEach(
+                    endpoint -> to.announced().add(count == null ? endpoint : endpoint.asInstance(count.toString())));
             to.announced().addAll(extra.standby());
         }
         to.hidden().addAll(extra.hidden());

@@ -117,6 +117,12 @@ final class RestartDeploy implements Deploy {
         return phase == Phase.DRAINING || phase == Phase.RUNNING;
     }
 
+    /** A command that has failed or timed out may have replaced the applications too. */
+    @Override
+    public Set<String> restarted() {
+        return needsItAlone() ? Set.of() : affected.keySet();
+    }
+
     @Override
     public void commandEnded(boolean succeeded, long nowNanos) {
         if (phase == Phase.RUNNING && !progress.hasEnded()) {

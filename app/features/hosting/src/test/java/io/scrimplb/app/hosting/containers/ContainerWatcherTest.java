@@ -140,6 +140,12 @@ final class ContainerWatcherTest {
         watch(container("wiki", "127.0.0.1", port));
         await().until(() -> "127.0.0.1".equals(watcher.locate(wiki).host()));
 
+        String first = watcher.locate(wiki).options().instance();
+        engine.change("wiki", json -> json.put("Created", "2001-01-01T00:00:00Z"));
+        engine.event("wiki", "start");
+        await().until(() -> watcher.locate(wiki).hasPort()
+                && !watcher.locate(wiki).options().instance().equals(first));
+
         engine.kill("wiki", 15);
         settle("first");
         assertThat(watcher.locate(wiki).hasPort()).isFalse();

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -124,6 +125,35 @@ class DeploysTest {
         signal(Signal.SUCCEEDED);
         assertThat(follow(MOMENT).state()).isEqualTo(State.DONE);
         assertThat(host.modes).isEmpty();
+    }
+
+    @Test
+    void eachRestartAnnouncesANewInstanceBeforeItReleasesTheRequests() {
+        host.define(BLOG, SimulatedHost.application("shop", 4000, Optional.empty()));
+        for (String before : List.of("", "1")) {
+            begin(restart());
+            assertThat(follow(MOMENT).state()).isEqualTo(State.HOLDING);
+            assertThat(instances()).containsExactly(Map.entry("blog", before), Map.entry("shop", ""));
+
+            host.healthy.clear();
+            signal(Signal.SUCCEEDED);
+            follow(MOMENT);
+            assertThat(host.modes).containsEntry("blog", HoldMode.PAUSE);
+            String after = instances().get("blog");
+            assertThat(after).isNotEqualTo(before);
+
+            host.healthy.add(3000);
+            assertThat(follow(MOMENT).state()).isEqualTo(State.DONE);
+            assertThat(instances()).containsExactly(Map.entry("blog", after), Map.entry("shop", ""));
+        }
+    }
+
+    private Map<String, String> instances() {
+        Map<String, String> instances = new TreeMap<>();
+        host.announced()
+                .forEach(endpoint ->
+                        instances.put(endpoint.name(), endpoint.options().instance()));
+        return instances;
     }
 
     @Test

@@ -86,7 +86,8 @@ public final class AnnouncementCodec {
             @Nullable NamedEndpoint endpoint,
             @Nullable Branch branch,
             Optional<ApplicationOptions.Content> content,
-            @JsonInclude(NON_DEFAULT) boolean drained) {}
+            @JsonInclude(NON_DEFAULT) boolean drained,
+            @JsonInclude(NON_DEFAULT) String instance) {}
 
     private final Claims claims;
     private final Map<String, Application> byIdentity = new LinkedHashMap<>();
@@ -155,7 +156,8 @@ public final class AnnouncementCodec {
                         application.endpoint(),
                         application.branch(),
                         Optional.ofNullable(options.content()),
-                        drained));
+                        drained,
+                        options.instance()));
     }
 
     /**
@@ -280,7 +282,8 @@ public final class AnnouncementCodec {
                 .withBranch(line.branch())
                 .withOptions(defined.options()
                         .withContent(line.content().orElse(null))
-                        .withDefinedIn(UntrustedText.printable(line.definedIn())));
+                        .withDefinedIn(UntrustedText.printable(line.definedIn()))
+                        .withInstance(line.instance()));
         if (byIdentity.putIfAbsent(application.identity(), application) != null) {
             refuse("application " + application.name() + ": it is defined twice with the same address");
             closed.add(application);
@@ -307,6 +310,9 @@ public final class AnnouncementCodec {
         }
         if (line.definedIn().length() > MAX_ORIGIN_CHARS) {
             return Optional.of("the name of its source is too long");
+        }
+        if (line.instance().length() > ApplicationOptions.MAX_INSTANCE_CHARS) {
+            return Optional.of("the name of its instance is too long");
         }
         if (line.content().filter(content -> !content.isWithinLimits()).isPresent()) {
             return Optional.of("it has too many or too long index files and rewrites");
