@@ -28,6 +28,9 @@ public record Branch(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash,
         Optional<Access> access) {
+    /** The name of a child's endpoint for an application that is down. If it has a port, the child has cached copies. */
+    public static final String DOWN = "[down]";
+
     /** The health of endpoints, from best to worst. */
     public enum State {
         FIT,

@@ -309,7 +309,7 @@ final class Admission {
                         .filter(address -> !definition.application().isOnContainerNetwork())
                         .filter(address -> !(tcp && settings.unreachable().contains(address)))
                         .toList();
-            case LOST -> List.of();
+            case LOST, REMEMBERED -> List.of();
         };
     }
 

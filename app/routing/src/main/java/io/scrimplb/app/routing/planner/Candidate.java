@@ -10,6 +10,7 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
@@ -47,8 +48,8 @@ record Candidate(
     private static final int FIRST_REDIRECT_STATUS = 300;
 
     /** The one order that decides every conflict. The keys after the source only make it total. */
-    static final Comparator<Candidate> ORDER = Comparator.comparing(
-                    (Candidate candidate) -> candidate.source().isLimited())
+    static final Comparator<Candidate> ORDER = Comparator.comparing(Candidate::isRemembered)
+            .thenComparing(candidate -> candidate.source().isLimited())
             .thenComparing(Candidate::isDormant)
             .thenComparing(candidate -> candidate.application().isContainer()
                     && candidate.application().isUnhealthy())
@@ -185,12 +186,25 @@ record Candidate(
      */
     boolean isDormant() {
         if (application().isStopped()) {
-            return source().presence() == Source.Presence.LOST;
+            return source().presence() == Source.Presence.LOST || isRemembered();
+        }
+        if (isChild() && application().endpointName().equals(Branch.DOWN)) {
+            return true;
         }
         if (source().isAbsent()) {
             return endpoints.isEmpty();
         }
         return (application().isContainer() || isChild()) && !answers();
+    }
+
+    /** See {@link Source.Presence#REMEMBERED}. */
+    boolean isRemembered() {
+        return source().presence() == Source.Presence.REMEMBERED;
+    }
+
+    /** Returns whether this load balancer caches the responses. It leaves that to a child, which runs the filters. */
+    boolean isCached() {
+        return application().protocol().isHttp() && !isChild() && CacheSpec.isOn(settings.filters());
     }
 
     /** Returns whether requests should wait for this container, because it does not accept connections yet. */

@@ -4,6 +4,8 @@ import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.proxy.spec.CacheSpec;
+import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -43,11 +45,22 @@ public record ExportedUpstream(
         return upstream.name();
     }
 
+    /** Returns whether the application has no endpoint, so that only the cache of this load balancer can answer. */
+    public boolean hasOnlyLastCopies() {
+        return hasOnlyLastCopies(upstream);
+    }
+
+    static boolean hasOnlyLastCopies(UpstreamSpec upstream) {
+        return upstream.endpoints().isEmpty()
+                && CacheSpec.isOn(upstream.filters())
+                && upstream.filters().stream().noneMatch(RespondSpec.class::isInstance);
+    }
+
     /**
      * @param text the version string; empty for endpoints without a version
      * @param compatibleWith the version ranges that all endpoints of this version are compatible with
      * @param settings the settings to send to the parents
-     * @param endpoints empty if the load balancer generates the responses itself
+     * @param endpoints empty if the load balancer generates the responses itself, or has only cached ones
      */
     public record Version(String text, List<String> compatibleWith, SettingsLayer settings, List<Endpoint> endpoints) {}
 

@@ -53,7 +53,9 @@ final class ExportedUpstreams {
                 new Origin(Origin.Kind.CONFIGURATION, "tree", time).withEndings(guards.endingsFor(first, time)),
                 accessHash(first),
                 new Branch.Access(first.restrictions(policy), application.isPublic()),
-                versions(application));
+                ExportedUpstream.hasOnlyLastCopies(upstream)
+                        ? List.of(version(List.of(first)))
+                        : versions(application));
     }
 
     private static String pathOf(Route route) {

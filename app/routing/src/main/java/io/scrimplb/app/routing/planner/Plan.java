@@ -292,6 +292,38 @@ public final class Plan {
                         Collectors.toMap(member -> member.source().handle(), Plan::seemsReachable, Boolean::logicalOr));
     }
 
+    /**
+     * Returns the names of the cached applications that depend on absent members, by the handle of each such member. An
+     * application is left out if a present source has its name, or closes one of its routes with a refused definition.
+     */
+    public Map<String, Set<String>> cachedApplicationsOfAbsent() {
+        List<Candidate> away = applications.values().stream()
+                .filter(application -> application.first().isCached()
+                        && !routes.routesOf(application.name()).isEmpty())
+                .flatMap(application -> application.members().stream())
+                .filter(member -> member.source().isAbsent() && member.isCached())
+                .toList();
+        if (away.isEmpty()) {
+            return Map.of();
+        }
+        Set<String> presentNames = new HashSet<>();
+        Set<Route> refusedRoutes = new HashSet<>();
+        admission.accepted().stream()
+                .filter(candidate -> !candidate.source().isAbsent())
+                .forEach(candidate -> presentNames.add(candidate.name()));
+        for (Admission.Refusal refusal : admission.refused()) {
+            if (!refusal.definition().source().isAbsent()) {
+                presentNames.add(refusal.definition().application().name());
+                refusedRoutes.addAll(refusal.routes());
+            }
+        }
+        return away.stream()
+                .filter(member ->
+                        !presentNames.contains(member.name()) && Collections.disjoint(refusedRoutes, member.routes()))
+                .collect(Collectors.groupingBy(
+                        member -> member.source().handle(), Collectors.mapping(Candidate::name, Collectors.toSet())));
+    }
+
     /** A UDP port cannot be checked, but one behind a tunnel has gone with its backend. */
     private static boolean seemsReachable(Candidate member) {
         return member.endpoints().stream()

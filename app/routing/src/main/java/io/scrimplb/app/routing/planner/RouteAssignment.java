@@ -157,14 +157,17 @@ final class RouteAssignment {
         return guards.sharesServer(route);
     }
 
-    /** Protocols that can share a port come before those that cannot. UDP is last, because HTTP/3 may need its port. */
+    /**
+     * Protocols that can share a port come before those that cannot. UDP is last, because HTTP/3 may need its port.
+     * An application that is only remembered yields its port to any other that uses TCP.
+     */
     private int turnOfProtocol(MergedApplication application) {
         Route route = application.first().routes().get(0);
         return switch (route.kind()) {
-            case HTTP -> 0;
+            case HTTP -> application.first().isRemembered() ? 3 : 0;
             case PASSTHROUGH -> tls.terminates(route.port()) ? 0 : 1;
             case TCP -> 2;
-            case UDP -> 3;
+            case UDP -> 4;
         };
     }
 

@@ -51,7 +51,12 @@ public record Source(
         /** The member has left the cluster. Its endpoints are used while they answer. */
         ABSENT,
         /** The member has been absent for so long that its endpoints are no longer used. */
-        LOST
+        LOST,
+        /**
+         * The member would have been forgotten by now, but the cache still has the last copies of an application. The
+         * definition has no endpoints, and yields to every other definition.
+         */
+        REMEMBERED
     }
 
     /** @param machine this load balancer's name, or empty for the shared configuration */
@@ -92,7 +97,12 @@ public record Source(
     }
 
     public boolean isAbsent() {
-        return presence == Presence.ABSENT || presence == Presence.LOST;
+        return presence == Presence.ABSENT || presence == Presence.LOST || presence == Presence.REMEMBERED;
+    }
+
+    /** Returns a copy whose definitions are dropped at another time. */
+    public Source withForgottenAt(@Nullable Instant time) {
+        return new Source(kind, handle, machine, claims, facts, address, advertised, tunnel, presence, time);
     }
 
     Source withClaims(Claims narrower) {

@@ -17,6 +17,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.ClientListSpec;
@@ -149,6 +150,10 @@ final class Upstreams {
         ApplicationProtocol protocol = first.application().protocol();
         List<FilterSpec> filters = new ArrayList<>(first.settings().filters());
         filters.removeIf(PlainHttp.WANTED::equals);
+        if (first.isChild()) {
+            // The child runs the application's filters, so only the child can tell who may get a stored response.
+            filters.removeIf(filter -> filter.unconditional() instanceof CacheSpec);
+        }
         if (protocol.isHttp()) {
             maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
@@ -234,7 +239,8 @@ final class Upstreams {
                             address,
                             scaled,
                             disabled ? AdminState.DISABLED : state(member, address),
-                            endpointPolicy));
+                            endpointPolicy,
+                            application.first().isCached() ? instance(member.application()) : ""));
                 }
             }
         }
@@ -249,7 +255,12 @@ final class Upstreams {
     }
 
     private static EndpointSpec endpoint(
-            Candidate member, InetSocketAddress address, int weight, AdminState state, EndpointPolicy common) {
+            Candidate member,
+            InetSocketAddress address,
+            int weight,
+            AdminState state,
+            EndpointPolicy common,
+            String instance) {
         Application application = member.application();
         Source source = member.source();
         Optional<Branch> branch = Optional.ofNullable(application.branch());
@@ -273,7 +284,17 @@ final class Upstreams {
                 endpointName(member),
                 content(application.options()),
                 application.isUnhealthy(),
-                capacity(member));
+                capacity(member),
+                instance);
+    }
+
+    /**
+     * Tells apart the programs that follow each other at one address. A container has the time of its creation. The time
+     * of a file is left out, because it also changes when the file is saved unchanged, or for another application.
+     */
+    private static String instance(Application application) {
+        String announced = application.options().instance();
+        return application.isContainer() ? application.origin().timeMillis() + "/" + announced : announced;
     }
 
     static String endpointName(Candidate member) {

@@ -16,6 +16,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.CacheSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,15 @@ final class KnownMember {
     private boolean suspected;
     private @Nullable Absence absence;
     private @Nullable Instant forgottenAt;
+
+    /** When the {@link #cached} applications are dropped. Set together with {@link #forgottenAt}. */
+    private @Nullable Instant lastCopyUntil;
+
+    /** The applications to keep for their last copies, or null before the first plan of an absence. Only shrinks. */
+    private @Nullable Set<String> cached;
+
+    /** Whether {@link #forgottenAt} has passed, so that only the {@link #cached} applications are left. */
+    private boolean remembered;
 
     /** The absence from which the member has returned, until it has announced its applications again. */
     private @Nullable Absence lastAbsence;
@@ -151,6 +162,9 @@ final class KnownMember {
         lastAbsence = Objects.requireNonNullElse(lastAbsence, absence);
         absence = null;
         forgottenAt = null;
+        lastCopyUntil = null;
+        cached = null;
+        remembered = false;
     }
 
     void leave(Instant now, @Nullable Instant lastSeen, Instant usableUntil) {
@@ -161,25 +175,57 @@ final class KnownMember {
     /** An absent member is forgotten once none of its endpoints has been in use for {@code rememberFor}. */
     void setInUse(boolean inUse, Instant now, Duration rememberFor) {
         forgottenAt = inUse ? null : Objects.requireNonNullElse(forgottenAt, now.plus(rememberFor));
+        lastCopyUntil = inUse ? null : Objects.requireNonNullElse(lastCopyUntil, now.plus(CacheSpec.LAST_COPY));
     }
 
-    boolean isForgotten(Instant now) {
-        return isAbsent()
-                && (announcement.applications().isEmpty() || (forgottenAt != null && !now.isBefore(forgottenAt)));
+    /**
+     * Limits the applications that outlast an absent member for the sake of their last copies. One that has been left out
+     * is never added again, or a site that has moved to another machine would come back when it is removed there.
+     */
+    void retainCached(Set<String> names) {
+        cached = cached == null
+                ? Set.copyOf(names)
+                : cached.stream().filter(names::contains).collect(Collectors.toUnmodifiableSet());
+    }
+
+    Set<String> cached() {
+        return Objects.requireNonNullElse(cached, Set.of());
+    }
+
+    /** See {@link Source.Presence#REMEMBERED}. */
+    boolean isRemembered() {
+        return remembered;
+    }
+
+    /** Drops the applications whose time is up, if the member is absent. */
+    void expire(Instant now) {
+        if (isAbsent() && forgottenAt != null && !now.isBefore(forgottenAt)) {
+            remembered = true;
+            Set<String> kept = lastCopyUntil != null && now.isBefore(lastCopyUntil) ? cached() : Set.of();
+            removeApplications(application -> !kept.contains(application.name()));
+        }
+    }
+
+    boolean isForgotten() {
+        return isAbsent() && announcement.applications().isEmpty();
     }
 
     /** Returns whether this is a backend that left without notice, and longer ago than a restart takes. */
     boolean isMissing(Instant now) {
         return absence != null
+                && !remembered
                 && isBackend()
                 && !announcement.leaving()
                 && !now.isBefore(absence.since().plus(MISSING_AFTER));
     }
 
+    boolean hasRoleAndNameOf(KnownMember other) {
+        return member.role() == other.member.role() && member.name().equals(other.member.name());
+    }
+
     /** Returns whether both have the same role, name, address and rights, as two runs of one backend would. */
     boolean isLike(KnownMember other) {
-        return member.role() == other.member.role()
-                && member.name().equals(other.member.name())
+        return hasRoleAndNameOf(other)
                 && facts != null
                 && other.facts != null
                 && facts.claims().equals(other.facts.claims())
@@ -207,7 +253,11 @@ final class KnownMember {
         Optional<Source> ofContainers = sourceOfContainers(now);
         return announcement.applications().stream()
                 .flatMap(application -> (leadsToContainer(application) ? ofContainers : source)
-                        .map(from -> new Definition(application, from)).stream());
+                                .map(from -> cached().contains(application.name())
+                                        ? from.withForgottenAt(lastCopyUntil)
+                                        : from)
+                                .map(from -> new Definition(application, from))
+                                .stream());
     }
 
     /** A definition may also reach a container by its host name, without the engine's help. */
@@ -244,6 +294,9 @@ final class KnownMember {
     }
 
     private Source.Presence presence(@Nullable Absence away, Instant now) {
+        if (remembered) {
+            return Source.Presence.REMEMBERED;
+        }
         if (away != null) {
             return now.isBefore(away.usableUntil()) ? Source.Presence.ABSENT : Source.Presence.LOST;
         }
@@ -253,9 +306,15 @@ final class KnownMember {
         return suspected ? Source.Presence.SUSPECTED : Source.Presence.PRESENT;
     }
 
-    /** Returns what the next run needs, or empty for this process and for a member without applications. */
+    /**
+     * Returns what the next run needs, or empty for this process and for a member without applications.
+     * A member that is only remembered is not saved either, because the next run starts with an empty cache.
+     */
     Optional<SavedBackend> toSaved() {
-        return self || facts == null || announcement.applications().isEmpty()
+        return self
+                        || remembered
+                        || facts == null
+                        || announcement.applications().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         new SavedBackend(member, announcement, facts, absence == null ? null : absence.lastSeen()));

@@ -139,6 +139,9 @@ final class Members {
         boolean identified = known.hasFacts(facts);
         boolean changed = known.setAnnouncement(announcement, facts);
         if (!identified) {
+            // The machine is back, perhaps from another address, so what it no longer announces has been removed.
+            absent().filter(known::hasRoleAndNameOf).forEach(old -> old.retainCached(Set.of()));
+            byId.values().removeIf(old -> old.isRemembered() && old.hasRoleAndNameOf(known));
             List<KnownMember> earlier =
                     absent().filter(old -> isNextRun(known, old)).toList();
             byId.values().removeAll(earlier);
@@ -168,6 +171,8 @@ final class Members {
                                 application.hasContainerAddress() ? withoutAddress(application, saved) : application)
                         .toList(),
                 last.tunnel());
+        // A peer still reaches a member that we have given up.
+        byId.computeIfPresent(saved.member().id(), (id, old) -> old.isRemembered() ? null : old);
         KnownMember known = byId.get(saved.member().id());
         if (known != null) {
             if (known.isAbsent()
@@ -195,7 +200,8 @@ final class Members {
     /** Drops the absent members that have reached their deadline, have no application, or exceed the limit. */
     void forgetExpired() {
         Instant now = monotonicClock.instant();
-        byId.values().removeIf(known -> known.isForgotten(now));
+        byId.values().forEach(known -> known.expire(now));
+        byId.values().removeIf(KnownMember::isForgotten);
         List<KnownMember> absent = absent().toList();
         byId.values().removeAll(absent.subList(0, Math.max(0, absent.size() - MAX_ABSENT)));
     }

@@ -92,7 +92,11 @@ public final class Registry {
     public record ViewOutcome(boolean changed, List<MemberChange> members) {}
 
     /** The inputs that change by the mere passing of time. */
-    private record TimedInputs(List<Source> absent, List<KnownMember> missing, Optional<Instant> maintenanceEnd) {}
+    private record TimedInputs(
+            List<Source> absent,
+            List<KnownMember> missing,
+            List<Set<String>> cached,
+            Optional<Instant> maintenanceEnd) {}
 
     private final String machine;
     private final Clock clock;
@@ -197,6 +201,8 @@ public final class Registry {
                         needed.getOrDefault(known.handle(), false),
                         monotonicClock.instant(),
                         policy.retention().rememberFor()));
+        Map<String, Set<String>> cached = next.cachedApplicationsOfAbsent();
+        members.absent().forEach(known -> known.retainCached(cached.getOrDefault(known.handle(), Set.of())));
         unreachable.retainAll(next.addressesOf(definition -> definition.source().isAbsent()));
         plan = next;
         return next;
@@ -881,6 +887,7 @@ public final class Registry {
                                 Stream.concat(known.toSource(now).stream(), known.sourceOfContainers(now).stream()))
                         .toList(),
                 members.absent().filter(known -> known.isMissing(now)).toList(),
+                members.absent().map(KnownMember::cached).toList(),
                 maintenanceEnd());
     }
 

@@ -134,16 +134,25 @@ public record RegistryStatus(
                 .toList();
     }
 
-    /** Counts the applications that depend only on members that have left or do not respond, and are out of reach. */
+    /**
+     * Counts the applications that depend only on members that have left or do not respond, and are out of reach. One
+     * that is only remembered does not count, or the virtual IP would move to a peer that lacks even its last copies.
+     */
     public int lostApplications() {
         Set<String> suspected = members.stream()
                 .filter(member -> member.condition() == MemberStatus.Condition.SUSPECTED)
                 .map(MemberStatus::handle)
                 .collect(Collectors.toSet());
         return (int) applications.stream()
+                .filter(application -> !isRemembered(application))
                 .filter(application -> application.endpoints().isEmpty()
                         ? application.forgottenAt() != null
                         : application.endpoints().stream().allMatch(endpoint -> suspected.contains(endpoint.member())))
                 .count();
+    }
+
+    private boolean isRemembered(ApplicationStatus application) {
+        Definition definition = definitions.get(application.name());
+        return definition != null && definition.source().presence() == Source.Presence.REMEMBERED;
     }
 }

@@ -148,6 +148,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 if (port == null) {
                     problems.add(FleetProblem.PARENT_PORTS_EXHAUSTED.of(
                             arg("application", application.name()), arg("limit", ParentPorts.MAX_PORTS)));
+                } else if (routes.isPresent() && application.hasOnlyLastCopies()) {
+                    applications.add(withLastCopies(application, version, routes.get(), port, path));
                 } else if (routes.isPresent()) {
                     branch(application, version, path, unfit)
                             .ifPresent(branch -> applications.add(
@@ -174,7 +176,19 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         var none = new ExportedUpstream.Version("", List.of(), SettingsLayer.NONE, List.of());
         var branch = application.toBranch(path, 1, 0, Branch.State.STOPPED);
         return announced(application, none, routes, Application.NO_PORT, branch, null)
-                .at(Application.NO_PORT, NamedEndpoint.of("[down]", null));
+                .at(Application.NO_PORT, NamedEndpoint.of(Branch.DOWN, null));
+    }
+
+    /** Announces an application that is down, but cached. A parent sends its requests here if it has no better endpoint. */
+    private static Application withLastCopies(
+            ExportedUpstream application,
+            ExportedUpstream.Version version,
+            Routes routes,
+            int port,
+            List<String> path) {
+        var branch = application.toBranch(path, 1, RESPONDER_WEIGHT, Branch.State.DOUBTED);
+        return announced(application, version, routes, port, branch, content(application, null))
+                .at(port, NamedEndpoint.of(Branch.DOWN, null));
     }
 
     /**
