@@ -1,6 +1,9 @@
 package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.proxy.cache.ApplicationCache;
+import io.scrimplb.proxy.cache.Deployment;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.filter.ClientRates;
@@ -47,6 +50,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +104,14 @@ final class CompiledSpec {
      * a fixed key that is not secret.
      */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
-        return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of(), address -> Optional.empty(), System::nanoTime);
+        return empty(
+                loops,
+                tlsContexts,
+                EndpointTokens.OPEN,
+                List.of(),
+                address -> Optional.empty(),
+                ObjectStore.none(),
+                System::nanoTime);
     }
 
     /**
@@ -115,12 +126,13 @@ final class CompiledSpec {
             EndpointTokens tokens,
             List<RequestFilter> firstFilters,
             LocalEndpoint.Finder local,
+            ObjectStore store,
             LongSupplier clock) {
         return new CompiledSpec(
                 loops,
                 firstFilters,
                 ProxySpec.empty(),
-                CompiledUpstreams.none(loops, tlsContexts, tokens, local, clock),
+                CompiledUpstreams.none(loops, tlsContexts, tokens, local, store, clock),
                 List.of(),
                 CompiledRoutes.none(loops),
                 CompiledRoutes.noPassthroughs(loops),
@@ -269,6 +281,29 @@ final class CompiledSpec {
      */
     void retireRemoved() {
         removed().forEach(endpoint -> endpoint.state().retire());
+    }
+
+    /**
+     * Drops the cached responses of the applications that have been deployed, changed or removed since the previous spec. Must
+     * be called after this spec's snapshot has taken effect.
+     */
+    void retireCaches(CompiledSpec previous) {
+        Set<ApplicationCache> outdated = previous.caches(upstreams.changed());
+        outdated.removeAll(caches(upstreams.changed()));
+        ApplicationCache.retire(outdated);
+    }
+
+    /** Returns whether an application that this spec has added or changed has a cache. */
+    boolean addsCache() {
+        return !caches(upstreams.changed()).isEmpty();
+    }
+
+    private Set<ApplicationCache> caches(Set<String> names) {
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(upstreams.byName().get(name)))
+                .flatMap(upstream -> Stream.ofNullable(upstream.deployment()))
+                .map(Deployment::cache)
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     /** Returns the endpoints that have been removed since the previous spec. */

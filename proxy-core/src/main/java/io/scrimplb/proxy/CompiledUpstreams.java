@@ -1,6 +1,7 @@
 package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
@@ -86,8 +87,10 @@ final class CompiledUpstreams {
             TlsContextFactory tlsContexts,
             EndpointTokens tokens,
             LocalEndpoint.Finder local,
+            ObjectStore store,
             LongSupplier clock) {
-        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local, clock);
+        UpstreamCompiler compiler =
+                new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local, store, clock);
         return new CompiledUpstreams(
                 compiler, List.of(), Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.check.CheckResult;
 import io.scrimplb.proxy.check.CheckTarget;
@@ -25,7 +26,12 @@ public final class LocalHealthChecks implements AutoCloseable {
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final HealthChecks checks = new HealthChecks(loops, true);
     private final CompiledUpstreams none = CompiledUpstreams.none(
-            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, loops.dialer(), loops::nanoTime);
+            1,
+            new TlsContextFactory(List.of(TlsLibrary.JDK)),
+            EndpointTokens.OPEN,
+            loops.dialer(),
+            ObjectStore.none(),
+            loops::nanoTime);
     private CompiledUpstreams upstreams = none;
 
     /** @param changes called on the event loop when an endpoint becomes healthy or unhealthy; must not block */

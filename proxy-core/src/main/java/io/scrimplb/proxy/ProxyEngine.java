@@ -1,5 +1,8 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.cache.ApplicationCache;
+import io.scrimplb.proxy.cache.Deployment;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
@@ -14,7 +17,6 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -82,6 +84,7 @@ public final class ProxyEngine implements ProxyServer {
 
     private final EventLoops loops;
     private final ClientLimit clients = new ClientLimit();
+    private final ObjectStore store;
     private final ProxyContext context;
     private final Listeners listeners;
     private final BannedConnections bannedConnections;
@@ -108,10 +111,12 @@ public final class ProxyEngine implements ProxyServer {
         loops = EventLoops.start(options.socketApis(), options.eventLoops(), clock);
         loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
+        store = new ObjectStore(loops.memory(), clock);
         compiled = CompiledSpec.empty(
-                options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer(), clock);
+                options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer(), store, clock);
         current = new AtomicReference<>(compiled.snapshot(Map.of(), ProxyTrust.NONE, Map.of()));
-        context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainGracePeriod());
+        context = new ProxyContext(
+                current::get, options.accessLog(), options.eventLoops(), options.drainGracePeriod(), store);
         listeners = new Listeners(loops, context, clients);
         bannedConnections = new BannedConnections(loops.loops(), context);
         loops.loops()
@@ -222,9 +227,13 @@ public final class ProxyEngine implements ProxyServer {
         spec = wanted;
         listenerSpecs = handles;
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
+        if (next.addsCache()) {
+            store.open();
+        }
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
         // A draining backend must not get traffic through its new endpoints, so mark those endpoints before switching
         // routes. Set 'compiled' first, so that a drain that starts right now also sees the new endpoints.
+        CompiledSpec previous = compiled;
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
@@ -235,6 +244,7 @@ public final class ProxyEngine implements ProxyServer {
         reviewAccess();
         rates().use(next.rateLimits());
         next.retireRemoved();
+        next.retireCaches(previous);
         next.wakeWaiting();
         context.accessLog().retain(snapshot.upstreams().keySet());
         checks.follow(next.checked());
@@ -411,9 +421,13 @@ public final class ProxyEngine implements ProxyServer {
      */
     public Optional<CacheUsage> purgeCache(String application) {
         Upstream upstream = context.snapshot().upstreams().get(application);
-        return Optional.ofNullable(upstream)
-                .filter(found -> CacheSpec.isOn(found.spec().filters()))
-                .map(found -> CacheUsage.NONE);
+        Deployment deployment = upstream == null ? null : upstream.deployment();
+        if (deployment == null) {
+            return Optional.empty();
+        }
+        CacheUsage held = ApplicationCache.usage(store).getOrDefault(deployment.cache(), CacheUsage.NONE);
+        deployment.cache().purge();
+        return Optional.of(held);
     }
 
     /** Returns the rate limit counters, so that they can be shared with other load balancers. */
@@ -746,6 +760,19 @@ public final class ProxyEngine implements ProxyServer {
         public Map<String, ResourceUse> resourceUse(String application) {
             Upstream upstream = context.snapshot().upstreams().get(application);
             return upstream == null ? Map.of() : upstream.resourceUse(loops.nanoTime());
+        }
+
+        @Override
+        public Map<String, CacheUsage> cacheUsage() {
+            Map<ApplicationCache, CacheUsage> held = ApplicationCache.usage(store);
+            Map<String, CacheUsage> usage = new HashMap<>();
+            for (Upstream upstream : context.snapshot().upstreams().values()) {
+                Deployment deployment = upstream.deployment();
+                if (deployment != null) {
+                    usage.put(upstream.name(), held.getOrDefault(deployment.cache(), CacheUsage.NONE));
+                }
+            }
+            return usage;
         }
 
         @Override

@@ -2,6 +2,8 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.proxy.cache.Deployment;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.compress.Compressors;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
@@ -55,6 +57,7 @@ final class UpstreamCompiler {
     private final EndpointTokens tokens;
     private final ClientRates rates;
     private final LocalEndpoint.Finder local;
+    private final ObjectStore store;
     private final LongSupplier clock;
 
     /**
@@ -68,7 +71,9 @@ final class UpstreamCompiler {
             EndpointTokens tokens,
             ClientRates rates,
             LocalEndpoint.Finder local,
+            ObjectStore store,
             LongSupplier clock) {
+        this.store = store;
         this.clock = clock;
         this.local = local;
         this.loops = loops;
@@ -179,6 +184,8 @@ final class UpstreamCompiler {
         Balancer balancer =
                 Balancer.compile(wanted.policy(), wanted.split(), endpoints, state.cursor(), tokens.above(levelsBelow));
         EndpointTls tls = tls(wanted, before, contexts, problems);
+        Deployment deployment = Deployment.of(wanted, balancer, before == null ? null : before.deployment(), store);
+        Upstream away = specs.isEmpty() && deployment != null && deployment.balancer() != null ? before : null;
         return new Upstream(
                 wanted,
                 state,
@@ -189,8 +196,9 @@ final class UpstreamCompiler {
                 common,
                 Map.copyOf(checks),
                 levelsBelow,
-                substitutes(specs),
-                runsScripts(specs),
+                away == null ? substitutes(specs) : away.substitutes(),
+                away == null ? runsScripts(specs) : away.scripts(),
+                deployment,
                 List.copyOf(problems));
     }
 

@@ -34,6 +34,8 @@ final class ProxyArchitectureTest {
             "http",
             "filter",
             "compress",
+            "cache.policy",
+            "cache",
             "upstream",
             "routing",
             "workaround",
@@ -72,6 +74,7 @@ final class ProxyArchitectureTest {
                         "javax.security.auth.x500..",
                         "io.netty..",
                         "com.github.luben.zstd..",
+                        "com.github.benmanes.caffeine..",
                         "org.slf4j..",
                         "org.jspecify.."))
                 .check(PACKAGES.classes());
@@ -92,6 +95,7 @@ final class ProxyArchitectureTest {
                 "tls",
                 "upstream",
                 "http",
+                "cache",
                 "exchange",
                 "h1",
                 "h2",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.spec.AdminState;
@@ -29,6 +30,7 @@ final class SlowStartTest {
             new TlsContextFactory(List.of(TlsLibrary.JDK)),
             EndpointTokens.OPEN,
             address -> Optional.empty(),
+            ObjectStore.none(),
             System::nanoTime);
 
     private static List<UpstreamSpec> application(int... ports) {

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.SplitSpec;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,11 @@ public interface Balancer {
      */
     default boolean dividesClients() {
         return false;
+    }
+
+    /** Returns the versions that a request is meant for while they work, or an empty set if versions do not matter. */
+    default Set<String> versionsFor(Pick pick) {
+        return Set.of();
     }
 
     /**

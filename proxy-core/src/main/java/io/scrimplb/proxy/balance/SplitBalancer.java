@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -39,9 +40,10 @@ final class SplitBalancer implements Balancer {
      * A group of endpoints that receives a fixed percentage of clients. A group covers one or more application
      * versions.
      */
-    private record Group(List<Endpoint> endpoints, Balancer balancer, int percent, boolean incompatible) {
+    private record Group(
+            Set<String> versions, List<Endpoint> endpoints, Balancer balancer, int percent, boolean incompatible) {
         Group copy() {
-            return new Group(endpoints, balancer.copy(), percent, incompatible);
+            return new Group(versions, endpoints, balancer.copy(), percent, incompatible);
         }
 
         boolean hasStopped(long nowNanos) {
@@ -123,7 +125,8 @@ final class SplitBalancer implements Balancer {
             }
             boolean first = inService.isEmpty() && !group.waits();
             Balancer balancer = Balancer.compile(policy, own, first ? cursor : new AtomicInteger(), tokens);
-            (group.waits() ? kept : inService).add(new Group(own, balancer, group.percent(), group.incompatible()));
+            (group.waits() ? kept : inService)
+                    .add(new Group(group.versions(), own, balancer, group.percent(), group.incompatible()));
             if (!first && !group.waits()) {
                 names.append(new TreeSet<>(group.versions()));
             }
@@ -248,6 +251,16 @@ final class SplitBalancer implements Balancer {
             }
         }
         return null;
+    }
+
+    @Override
+    public Set<String> versionsFor(Pick pick) {
+        String asked = pick.version();
+        if (asked != null && pinned.containsKey(asked)) {
+            return Set.of(asked);
+        }
+        Group own = groupOf(pick);
+        return own == null ? Set.of() : own.versions();
     }
 
     @Override

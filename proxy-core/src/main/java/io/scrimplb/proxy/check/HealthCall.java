@@ -3,6 +3,8 @@ package io.scrimplb.proxy.check;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.cache.ObjectStore;
+import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
@@ -112,6 +114,17 @@ final class HealthCall implements LoopCall {
 
     @Override
     public void holdMemory(long bytes) {}
+
+    /** A health check has to read the disk. */
+    @Override
+    public ObjectStore store() {
+        return ObjectStore.none();
+    }
+
+    @Override
+    public boolean sendStored(EncodedHead head, StoredBody body) {
+        return false;
+    }
 
     @Override
     public void discardRequestBody() {}

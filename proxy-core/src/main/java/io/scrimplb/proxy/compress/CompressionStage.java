@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Decides whether to compress a response and adjusts its headers accordingly. Confined to one event loop. */
-public final class CompressionStage implements ResponseStage {
+public final class CompressionStage {
 
     /** Minimum body size for compression. A smaller response fits in a single packet anyway. */
     private static final int MIN_BYTES = 512;
@@ -51,6 +52,11 @@ public final class CompressionStage implements ResponseStage {
         restoreTags(request, "If-Match", all, edits);
     }
 
+    /** Returns whether the filters and the client allow compression. */
+    public boolean isWanted() {
+        return !forbidden && !accepted.isEmpty();
+    }
+
     /** Keeps the response uncompressed. */
     public void forbid() {
         forbidden = true;
@@ -77,12 +83,17 @@ public final class CompressionStage implements ResponseStage {
         return sent;
     }
 
-    @Override
-    public void onResponse(Response response) {
+    /**
+     * Compresses a response if that is worthwhile. Call this after all other stages.
+     *
+     * @param body the whole body with its compressed copies, or null if the body is streamed
+     * @return the copy to send in place of {@code body}, or null if the body is unchanged or a transformer compresses it
+     */
+    public byte @Nullable [] apply(ResponseStage.Response response, @Nullable CompressedCopies body) {
         int status = response.status();
         // Do not compress the proxy's own error responses, which must stay cheap during a request flood.
         if (status == 204 || status == 205 || response.cause().isPresent()) {
-            return;
+            return null;
         }
         List<HttpHeader> headers = response.headers();
         Optional<String> tag = HttpHeader.first(headers, ETAG);
@@ -90,26 +101,50 @@ public final class CompressionStage implements ResponseStage {
             tag.ifPresent(own -> repeatCachedTag(own, response));
         }
         if (forbidden || !isCompressible(status, headers, response.contentLength())) {
-            return;
+            return null;
         }
         addVary(value(headers, "Vary"), response);
         if (status == 206 || status == 304) {
-            return;
+            return null;
+        }
+        if (body != null) {
+            return chooseCopy(body, tag, response);
         }
         Compressor compressor = compressors.open(accepted, response.contentLength());
         if (compressor != null && response.transformBody(compressor)) {
-            response.edit(compressor.coding().header());
-            tag.map(own -> EntityTags.compressed(own, compressor.coding()))
-                    .filter(own -> own.startsWith("W/"))
-                    .ifPresent(own -> response.edit(HeaderEdit.set(ETAG, own)));
+            announce(compressor.coding(), tag, response);
         }
+        return null;
+    }
+
+    /** Returns a copy in the best coding that exists or can be made now, or null if there is none. */
+    private byte @Nullable [] chooseCopy(CompressedCopies body, Optional<String> tag, ResponseStage.Response response) {
+        for (ContentCoding coding : accepted) {
+            byte[] copy = body.get(coding);
+            if (copy == null) {
+                Compressor compressor = compressors.open(List.of(coding), body.original().length);
+                copy = compressor == null ? null : body.make(compressor);
+            }
+            if (copy != null) {
+                announce(coding, tag, response);
+                return copy;
+            }
+        }
+        return null;
+    }
+
+    private static void announce(ContentCoding coding, Optional<String> tag, ResponseStage.Response response) {
+        response.edit(coding.header());
+        tag.map(own -> EntityTags.compressed(own, coding))
+                .filter(own -> own.startsWith("W/"))
+                .ifPresent(own -> response.edit(HeaderEdit.set(ETAG, own)));
     }
 
     /**
      * Rewrites the ETag of a 304 response to match the client's cached, compressed copy. For example, {@code "a"}
      * becomes {@code W/"a-gzip"}. Caches use the ETag to find the stored response (RFC 9111, 4.3.4).
      */
-    private void repeatCachedTag(String own, Response response) {
+    private void repeatCachedTag(String own, ResponseStage.Response response) {
         for (ContentCoding coding : accepted) {
             String tag = EntityTags.compressed(own, coding);
             if (cachedTags.contains(tag)) {
@@ -134,7 +169,7 @@ public final class CompressionStage implements ResponseStage {
                 && !hasNoTransform(value(headers, "Cache-Control"));
     }
 
-    private static void addVary(String present, Response response) {
+    private static void addVary(String present, ResponseStage.Response response) {
         if (!lists(present, "*") && !lists(present, ACCEPT_ENCODING)) {
             response.edit(HeaderEdit.set("Vary", joined(present, ACCEPT_ENCODING)));
         }

@@ -43,6 +43,11 @@ final class Compressor implements BodyTransformer {
         return coding;
     }
 
+    /** Returns false once the budget has run out, so that the rest is not compressed. */
+    boolean isActive() {
+        return active;
+    }
+
     @Override
     public void transform(ByteBuffer data, Consumer<ByteBuffer> out) {
         while (data.hasRemaining()) {

@@ -209,6 +209,10 @@ final class DestinationCheck {
         return !filters.isEmpty();
     }
 
+    int filterCount() {
+        return filters.size();
+    }
+
     List<String> answeredPaths() {
         return answeredPaths;
     }

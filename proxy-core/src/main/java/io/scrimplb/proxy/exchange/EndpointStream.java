@@ -78,6 +78,9 @@ public interface EndpointStream {
      */
     boolean isWritable();
 
+    /** Called at every sweep of the event loop. Must not call the exchange in a way that could end it. */
+    default void sweep() {}
+
     /** Starts or stops reading the response. */
     void setReading(boolean on);
 

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
+import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.ResponsePipeline.Step;
@@ -17,6 +18,7 @@ import io.scrimplb.proxy.health.Responsiveness;
 import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.ClientChain;
 import io.scrimplb.proxy.http.ForwardedClient;
+import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -41,6 +43,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -293,6 +296,29 @@ public final class Exchange {
     }
 
     /**
+     * Starts the request with which the cache fetches a response for {@code leader}. That request has passed the filters, and
+     * this one takes over their decisions.
+     *
+     * @param conditions further changes to the request headers
+     */
+    void beginFetch(ClientStream from, Exchange leader, RequestHead head, List<HeaderEdit> conditions) {
+        Upstream upstream = leader.search.upstream();
+        client = from;
+        snapshot = leader.snapshot();
+        trusted = leader.trusted;
+        endpoint = null;
+        facts.take(head, resources.requestIds());
+        facts.inherit(leader.facts, head, resources.requestIds());
+        conditions.forEach(facts.requestEdits::put);
+        facts.location.remember(head, from.peer().secure() || (trusted && ForwardedClient.usedHttps(head)), null);
+        progress.begin(now());
+        accounting.begin(from, head, facts, now(), proxies());
+        accounting.attributeTo(null, upstream);
+        url.remember(head, from.listener(), snapshot());
+        forward(upstream, head, Unpooled.EMPTY_BUFFER);
+    }
+
+    /**
      * Returns the exchange of the subrequest that a filter is waiting for, or null if there is none. A finished
      * subrequest is never returned, because its exchange object may already have been reused for another client.
      */
@@ -313,6 +339,13 @@ public final class Exchange {
         // requests. Run these lookups on a copy of the upstream.
         Upstream among = facts.isPathQuery ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
+        EndpointStream cached =
+                facts.cache == null ? null : Objects.requireNonNull(pool.cache).intercept(this, head);
+        if (cached != null) {
+            send(cached);
+            charge();
+            return;
+        }
         search.describe(head, proxies());
         search.sharing().begin(head, from.origin(accounting.forwardedClient()), facts.isProtected);
         facts.recordForwarding(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
@@ -451,6 +484,19 @@ public final class Exchange {
     /** Returns the object that decides which endpoint and connection this request uses. */
     public EndpointSearch search() {
         return search;
+    }
+
+    ExchangeRecord record() {
+        return accounting;
+    }
+
+    boolean isTrusted() {
+        return trusted;
+    }
+
+    /** Restarts the timeout for an endpoint that sends nothing. */
+    void markProgress() {
+        progress.advanced(now());
     }
 
     OutgoingRequest request() {
@@ -651,6 +697,35 @@ public final class Exchange {
             facts.pipeline(resources).add(facts.location);
         }
         countAnswer(head);
+        facts.connectionLogin |= head.connectionLogin;
+        if (endpoint != null) {
+            search.responded(head, endpoint);
+        }
+        startResponse(head, body);
+    }
+
+    /** Forwards a response head that comes from the {@link Interceptor}, so that there is no endpoint to learn about. */
+    void onInterceptedHead(ResponseHead head, MessageBody body) {
+        facts.responseEdits.dropReserved(head.lines);
+        facts.responseEdits.selectStatus(head.status);
+        startResponse(head, body);
+    }
+
+    /**
+     * Forwards the head of a response whose whole body is at hand, so that a compressed copy of it can be used.
+     *
+     * @return the body that belongs to the head as it was sent
+     */
+    byte[] withCopies(CompressedCopies body, Runnable forwardHead) {
+        ResponsePipeline stages = facts.stages;
+        if (stages != null) {
+            stages.offer(body);
+        }
+        forwardHead.run();
+        return stages == null ? body.original() : stages.chosenCopy(body);
+    }
+
+    private void startResponse(ResponseHead head, MessageBody body) {
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
             search.attempt().openEnded(head.isEventStream());
@@ -669,11 +744,7 @@ public final class Exchange {
             charge();
         }
         progress.startResponse(allowPause(head));
-        facts.connectionLogin |= head.connectionLogin;
         EndpointStream from = endpoint;
-        if (from != null) {
-            search.responded(head, from);
-        }
         answeredEarly = !request.done() || from == null || !from.isSent();
         request.drop();
         client().sendHead(head, facts, framing, request.done());
@@ -681,7 +752,7 @@ public final class Exchange {
     }
 
     /** Quick static files, redirects and errors do not count, because they stay quick when the pages behind them hang. */
-    private void countAnswer(ResponseHead head) {
+    void countAnswer(ResponseHead head) {
         Responsiveness application = accounting.responsiveness();
         if (wait.isLong()) {
             if (head.status < 500) {
@@ -938,6 +1009,7 @@ public final class Exchange {
             }
             return;
         }
+        from.sweep();
         search.attempt().updateAge(nowNanos);
         if (endIfRevoked(nowNanos) || resendIfUnresponsive(from)) {
             return;
@@ -981,7 +1053,7 @@ public final class Exchange {
     /** Ends the request if its client would no longer be admitted, and returns whether it did. */
     private boolean endIfRevoked(long nowNanos) {
         ClientStream to = client();
-        LocalReply refusal = to instanceof SubrequestStream
+        LocalReply refusal = to instanceof SubrequestStream || facts.isFetch
                 ? null
                 : review.refusal(to, search.upstream().name(), nowNanos);
         if (refusal == null) {
@@ -1209,7 +1281,7 @@ public final class Exchange {
     }
 
     /** Returns the proxies whose forwarding headers are trusted for this request. */
-    private NetworkSet proxies() {
+    NetworkSet proxies() {
         return trusted ? snapshot().trusted(client().listener()) : NetworkSet.NONE;
     }
 
@@ -1217,7 +1289,7 @@ public final class Exchange {
         return resources.loop().now();
     }
 
-    private ClientStream client() {
+    ClientStream client() {
         return Objects.requireNonNull(client, "the exchange has ended");
     }
 
@@ -1226,8 +1298,15 @@ public final class Exchange {
         return isFromLoadBalancer() ? snapshot().deadlines() : snapshot().deadlines(search.upstream());
     }
 
-    private Snapshot snapshot() {
+    Snapshot snapshot() {
         return Objects.requireNonNull(snapshot, "the exchange has ended");
+    }
+
+    /** May answer a request that has passed its filters, in place of an endpoint. This is how the cache is attached. */
+    public interface Interceptor {
+        /** Returns the stream that answers the request, or null to let it go to an endpoint. */
+        @Nullable
+        EndpointStream intercept(Exchange exchange, RequestHead head);
     }
 
     /** Provides endpoint connections for one protocol. Each instance is confined to one event loop. */
@@ -1273,6 +1352,7 @@ public final class Exchange {
         private final ArrayDeque<Exchange> spare = new ArrayDeque<>();
         private final long maxSpare;
         private @Nullable Function<Exchange, EndpointStream> responders;
+        private @Nullable Interceptor cache;
 
         public Pool(Loop loop, ProxyContext context) {
             this.resources = new ExchangeResources(loop, context);
@@ -1296,6 +1376,11 @@ public final class Exchange {
          */
         public void setResponders(Function<Exchange, EndpointStream> open) {
             responders = open;
+        }
+
+        /** Sets where the requests go for which a filter has chosen the cache. Call before the first exchange. */
+        public void setCache(Interceptor gate) {
+            cache = gate;
         }
 
         private Connector connector(EndpointProtocol protocol) {

@@ -63,6 +63,7 @@ public final class ExchangeRecord {
     private @Nullable ErrorCause failure;
     private boolean open;
     private boolean recorded;
+    private boolean standsForVisitor;
 
     ExchangeRecord(ExchangeResources resources) {
         this.resources = resources;
@@ -87,6 +88,7 @@ public final class ExchangeRecord {
         failure = null;
         open = true;
         recorded = false;
+        standsForVisitor = false;
         request.take(head, resources.context().accessLog().enabled());
         InetAddress peer = from.peer().inet();
         address = from.listener().responder() == null
@@ -132,7 +134,12 @@ public final class ExchangeRecord {
     /** Returns the responsiveness of the application, or null unless this is a visitor's request for an application. */
     @Nullable
     Responsiveness responsiveness() {
-        return upstream == null || counters == null ? null : upstream.responsiveness();
+        return upstream == null || (counters == null && !standsForVisitor) ? null : upstream.responsiveness();
+    }
+
+    /** Lets a request of the proxy's own count towards the application's {@link #responsiveness}. */
+    void countAsVisitor() {
+        standsForVisitor = true;
     }
 
     /** Returns the requested path without its query. */
@@ -237,7 +244,9 @@ public final class ExchangeRecord {
     /** Counts and logs the exchange, whose outcome may be certain before it ends. A second call does nothing. */
     void record(@Nullable ErrorCause ending, int retries) {
         ClientStream stream = client;
-        if (recorded || stream == null) {
+        // The requests that read a fetch of the cache are recorded instead.
+        RequestFacts about = facts;
+        if (recorded || stream == null || about == null || about.isFetch) {
             return;
         }
         recorded = true;
@@ -263,6 +272,9 @@ public final class ExchangeRecord {
         }
         if (cause != null) {
             application.countError(loop, cause);
+        }
+        if (about.cacheOutcome != null) {
+            application.countCacheOutcome(loop, about.cacheOutcome);
         }
         log(stream, cause, total, retries);
     }
@@ -309,7 +321,7 @@ public final class ExchangeRecord {
                 request.referer(),
                 tlsVersion(stream),
                 about.user == null ? null : about.user.name(),
-                null));
+                about.cacheOutcome));
     }
 
     private static boolean isChosen(LogFilter by, RequestSeverity severity) {

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.compress.Compressors;
+import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.http.ResponseHead;
@@ -33,6 +34,7 @@ public final class ExchangeResources {
     private long failureLoggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
     private byte[] headBytes = new byte[8 * 1024];
     private @Nullable Compressors compressors;
+    private @Nullable HeadBuffer storedHead;
 
     ExchangeResources(Loop loop, ProxyContext context) {
         this.loop = loop;
@@ -60,6 +62,14 @@ public final class ExchangeResources {
     /** Returns the shared response head, which is overwritten when the next response is parsed. */
     public ResponseHead responseHead() {
         return responseHead;
+    }
+
+    /** Returns the shared buffer in which the head of a cached response is put together. */
+    HeadBuffer storedHead() {
+        if (storedHead == null) {
+            storedHead = new HeadBuffer();
+        }
+        return storedHead;
     }
 
     public RequestIds requestIds() {

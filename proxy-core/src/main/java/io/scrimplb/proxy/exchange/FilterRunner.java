@@ -25,6 +25,7 @@ import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -492,6 +493,11 @@ final class FilterRunner extends FilteredRequest {
     @Override
     public void compress(CompressSpec spec) {
         pipeline().compress(spec, head(), requestEdits());
+    }
+
+    @Override
+    public void cache(CacheSpec spec) {
+        facts().chooseCache(spec);
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.cache.ObjectStore;
+import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
@@ -29,6 +31,22 @@ public interface LoopCall extends Responder.Call {
 
     /** Starts a streamed response with a head that has been encoded in advance. */
     void sendHead(EncodedHead head);
+
+    /** Returns the proxy's store, in which the responder may keep what it sends often. */
+    ObjectStore store();
+
+    /** Returns whether the proxy would compress a suitable response to this request. */
+    default boolean mayCompress() {
+        return false;
+    }
+
+    /**
+     * Sends a whole response from the {@link #store}. A compressed copy of the body is used, and kept with it, if the
+     * response is to be compressed. The rest of the request body is discarded.
+     *
+     * @return false, with nothing sent, if too many large bodies are being sent already
+     */
+    boolean sendStored(EncodedHead head, StoredBody body);
 
     /**
      * Discards the rest of the request body without parsing it, so that it cannot disturb the response. The response

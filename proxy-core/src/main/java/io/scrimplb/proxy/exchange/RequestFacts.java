@@ -12,6 +12,8 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.ScriptContext;
+import io.scrimplb.proxy.spec.CacheSpec;
+import io.scrimplb.proxy.telemetry.CacheOutcome;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
@@ -85,6 +87,17 @@ public final class RequestFacts {
      */
     boolean isPathQuery;
 
+    /** What the filters have decided about the cache, or null if none has. */
+    @Nullable
+    CacheSpec cache;
+
+    /** What the cache has done with the request, or null. */
+    @Nullable
+    CacheOutcome cacheOutcome;
+
+    /** Whether the cache has sent this request, so that its response may go to any number of clients. */
+    boolean isFetch;
+
     /** Whether the request was redirected to HTTPS, where it has no route either. */
     boolean isUnrouted;
 
@@ -143,8 +156,33 @@ public final class RequestFacts {
         fromParent = sentByParent;
         if (trusted) {
             forwardedClient = ClientAddresses.text(client).getBytes(StandardCharsets.US_ASCII);
-            soleForwardedFor = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
+            // The other entries may have been made up by the client.
+            soleForwardedFor = isFetch || fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
         }
+    }
+
+    /** Lets a filter turn the cache on or off. If several filters match, "off" wins. */
+    void chooseCache(CacheSpec spec) {
+        if (cache == null || cache.on()) {
+            cache = spec;
+        }
+    }
+
+    /** Makes this the request with which the cache fetches a response for another request. Call after {@link #take}. */
+    void inherit(RequestFacts leader, RequestHead head, RequestIds ids) {
+        isFetch = true;
+        requestEdits.addAll(leader.requestEdits);
+        rewritten = leader.rewritten;
+        destination = leader.destination;
+        isProtected = leader.isProtected;
+        maxBodyBytes = leader.maxBodyBytes;
+        if (head.requestIdLine < 0) {
+            System.arraycopy(leader.requestId, 0, requestId, 0, leader.requestIdLength);
+        } else {
+            // An application may put the ID into its page, so a client must not choose it.
+            ids.writeNext(requestId, 0);
+        }
+        requestIdLength = RequestIds.LENGTH;
     }
 
     /** Returns {@link #stages}, creating it on first use. */
@@ -238,6 +276,9 @@ public final class RequestFacts {
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
         isPathQuery = false;
+        cache = null;
+        cacheOutcome = null;
+        isFetch = false;
         isUnrouted = false;
         isProtected = false;
         bodyMayBypassFilters = false;

@@ -17,13 +17,16 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.spec.CacheSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.transport.address.NetworkSet;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * updates no counters. It may be used on any thread, but is not thread-safe.
  */
 public final class RequestPreview extends FilteredRequest {
+    private static final String CACHE = "cache";
+
     private final Snapshot snapshot;
     private final ListenerHandle listener;
     private final RequestHead head;
@@ -49,6 +54,9 @@ public final class RequestPreview extends FilteredRequest {
     private @Nullable LocalReply reply;
     private boolean hasResponder;
     private @Nullable RewrittenTarget rewritten;
+
+    /** The effects of all filters so far, as the cache would see them. */
+    private final RequestFacts facts = new RequestFacts();
 
     // The effects of the current filter.
     private HeaderEdits requestEdits = HeaderEdits.ofRequest();
@@ -113,20 +121,34 @@ public final class RequestPreview extends FilteredRequest {
         if (found == null) {
             reply = router.reply();
         } else if (passes(found.filters(), true)) {
-            passDestination(DestinationCheck.of(
-                    found, Objects.requireNonNull(snapshot.routes(listener)), () -> snapshot, this, rewritten));
+            facts.destination = DestinationCheck.of(
+                    found, Objects.requireNonNull(snapshot.routes(listener)), () -> snapshot, this, rewritten);
+            if (passesDestination(facts.destination) && facts.cache != null && facts.cache.on() && !hasResponder) {
+                askCache(found.upstream());
+            }
         }
     }
 
-    private void passDestination(@Nullable DestinationCheck check) {
+    private boolean passesDestination(@Nullable DestinationCheck check) {
         if (check == null) {
-            return;
+            return true;
         }
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, true, "protects the path that the request resolves to")) {
-                return;
+                return false;
             }
         }
+        return true;
+    }
+
+    /** The cache is asked after the last filter, so it is moved to the end of the list. */
+    private void askCache(Upstream upstream) {
+        facts.rewritten = rewritten;
+        var sender = new CacheGate.Sender(listener, secure, trusted(), false);
+        String effect = CachePreview.describe(head, facts, sender, view(), upstream, snapshot, nowNanos);
+        filters.removeIf(filter -> filter.name().equals(CACHE));
+        filters.add(new PassedFilter(
+                CACHE, true, null, HeaderEdits.ofRequest(), HeaderEdits.ofResponse(), List.of(effect), false));
     }
 
     private boolean passes(@Nullable FilterChain chain, boolean ofRoute) {
@@ -152,6 +174,8 @@ public final class RequestPreview extends FilteredRequest {
         }
         filters.add(new PassedFilter(
                 filter.name(), ofRoute, own, requestEdits, responseEdits, List.copyOf(otherEffects), waiting != null));
+        facts.requestEdits.addAll(requestEdits);
+        facts.responseEdits.addAll(responseEdits);
         reply = own;
         return own == null && waiting == null;
     }
@@ -269,6 +293,19 @@ public final class RequestPreview extends FilteredRequest {
     public void compress(CompressSpec spec) {
         otherEffects.add(
                 spec.on() ? "compresses text for clients that accept zstd or gzip" : "keeps the response uncompressed");
+    }
+
+    @Override
+    public void cache(CacheSpec spec) {
+        facts.chooseCache(spec);
+        if (!spec.on()) {
+            otherEffects.add("keeps the request out of the cache");
+        }
+    }
+
+    @Override
+    public void setUser(String scheme, String name) {
+        facts.user = new ScriptContext.User(scheme, name);
     }
 
     @Override

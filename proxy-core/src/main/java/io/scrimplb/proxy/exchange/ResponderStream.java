@@ -4,6 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.cache.BodyCursor;
+import io.scrimplb.proxy.cache.ObjectStore;
+import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.RequestInfo;
@@ -364,6 +367,42 @@ public final class ResponderStream implements EndpointStream {
             if (exchange != null) {
                 exchange.onResponseHead(head, response);
                 forward(null);
+            }
+        }
+
+        @Override
+        public ObjectStore store() {
+            return resources.context().store();
+        }
+
+        @Override
+        public boolean mayCompress() {
+            ResponsePipeline stages = exchange == null ? null : exchange.facts().stages;
+            return stages != null && stages.mayCompress();
+        }
+
+        @Override
+        public boolean sendStored(EncodedHead head, StoredBody body) {
+            Exchange current = exchange;
+            if (current == null) {
+                return true;
+            }
+            if (!store().pin(body)) {
+                return false;
+            }
+            onClose(() -> store().unpin(body));
+            byte[] content = current.withCopies(body.copies(), () -> sendHead(head));
+            discardRequestBody();
+            writeAll(new BodyCursor(content, 0, content.length));
+            return true;
+        }
+
+        private void writeAll(BodyCursor cursor) {
+            while (isWritable() && cursor.hasNext()) {
+                write(cursor.next(resources.loop()));
+            }
+            if (!isClosed()) {
+                runWhenWritable(() -> writeAll(cursor));
             }
         }
 

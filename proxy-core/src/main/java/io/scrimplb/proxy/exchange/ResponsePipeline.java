@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.compress.CompressionStage;
 import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.ResponseStage.BodyTransformer;
@@ -78,6 +79,11 @@ final class ResponsePipeline implements ResponseStage.Response {
 
     /** The compression stage, or null. It runs after all other stages, because they cannot read compressed data. */
     private @Nullable CompressionStage compression;
+
+    /** The body of the response, if all of it is at hand, and the compressed copy that is sent instead. */
+    private @Nullable CompressedCopies offered;
+
+    private byte @Nullable [] copy;
 
     /** Frames the transformed body for the client. */
     private final MessageBody framing = new MessageBody();
@@ -164,6 +170,9 @@ final class ResponsePipeline implements ResponseStage.Response {
                 head.lines.toList(line -> head.passes(line, null)),
                 head.lines.contentLength,
                 responseEdits);
+        if (copy != null) {
+            head.lines.contentLength = copy.length;
+        }
         if (!transforms()) {
             return source;
         }
@@ -176,6 +185,20 @@ final class ResponsePipeline implements ResponseStage.Response {
         return framing;
     }
 
+    boolean mayCompress() {
+        return compression != null && compression.isWanted();
+    }
+
+    /** Offers the whole body of the response that is about to begin. */
+    void offer(CompressedCopies body) {
+        offered = body;
+    }
+
+    /** Returns what has to be sent of an offered body, once {@link #head} has been called. */
+    byte[] chosenCopy(CompressedCopies body) {
+        return copy == null ? body.original() : copy;
+    }
+
     private void runStages(int finalStatus, List<HttpHeader> original, long length, HeaderEdits changes) {
         status = finalStatus;
         headers = original;
@@ -184,7 +207,10 @@ final class ResponsePipeline implements ResponseStage.Response {
         try {
             stages.forEach(stage -> stage.onResponse(this));
             if (compression != null) {
-                compression.onResponse(this);
+                copy = compression.apply(this, transforms() ? null : offered);
+            }
+            if (copy != null) {
+                markBodyChanged();
             }
         } finally {
             // The 'edits' object will be reused for the next request, so the stages must not touch it after this point.
@@ -329,9 +355,13 @@ final class ResponsePipeline implements ResponseStage.Response {
         }
         transformers.add(transformer);
         contentLength = HeaderLines.NO_LENGTH;
+        markBodyChanged();
+        return true;
+    }
+
+    private void markBodyChanged() {
         STALE.forEach(this::edit);
         header("ETag").filter(tag -> !tag.startsWith("W/")).ifPresent(tag -> edit(HeaderEdit.set("ETag", "W/" + tag)));
-        return true;
     }
 
     private HeaderEdits edits() {

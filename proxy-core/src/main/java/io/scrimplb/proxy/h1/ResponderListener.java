@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.filter.Responder;
@@ -67,7 +68,13 @@ public final class ResponderListener {
                 new TimeoutSpec(IDLE, IDLE, IDLE, IDLE, MAX_PAUSE, IDLE, IDLE),
                 ProxyTrust.NONE);
         var exchanges = new Exchange.Pool(
-                loops.loops().get(0), new ProxyContext(() -> withoutRoutes, AccessLog.OFF, 1, Duration.ZERO));
+                loops.loops().get(0),
+                new ProxyContext(
+                        () -> withoutRoutes,
+                        AccessLog.OFF,
+                        1,
+                        Duration.ZERO,
+                        new ObjectStore(loops.memory(), loops::nanoTime)));
         exchanges.setResponders(exchange -> new ResponderStream(exchanges.resources(), loops.api(), exchange));
         h1 = new H1Resources(loops, exchanges, listener -> new Http2Refusal());
     }

@@ -58,7 +58,7 @@ public final class HeaderEdit {
         return statuses != null;
     }
 
-    boolean appliesTo(int status) {
+    public boolean appliesTo(int status) {
         return statuses == null || statuses.get(status);
     }
 
@@ -130,6 +130,15 @@ public final class HeaderEdit {
      */
     public byte[] line() {
         return line;
+    }
+
+    /** Returns the value that this edit adds, or an empty string if it only removes a header. */
+    public String value() {
+        return line.length == 0
+                ? ""
+                : new String(line, StandardCharsets.ISO_8859_1)
+                        .substring(name.length() + 1)
+                        .strip();
     }
 
     /** Index of the colon in {@link #line}. */

@@ -47,6 +47,13 @@ public final class HeaderEdits {
         }
     }
 
+    /** Appends the edits of another list as they are. */
+    public void addAll(HeaderEdits others) {
+        for (int i = 0; i < others.count; i++) {
+            append(others.edits[i], false);
+        }
+    }
+
     /** Inserts an edit before all others, so that it overrides none of them. */
     public void putFirst(HeaderEdit edit) {
         append(edit, false);

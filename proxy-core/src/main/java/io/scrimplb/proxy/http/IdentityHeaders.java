@@ -121,7 +121,7 @@ public final class IdentityHeaders {
      * @param text the name in lower case
      * @param wellKnown true if the name is built in, false if it comes from the configuration
      */
-    private record Name(String text, boolean wellKnown) {}
+    private record Name(String text, boolean wellKnown, boolean namesUser) {}
 
     /** The header names, indexed by length. */
     private final Name[][] names;
@@ -132,7 +132,7 @@ public final class IdentityHeaders {
         int longest = 0;
         for (List<String> group : List.of(USER, CERTIFICATE, PATH, additional)) {
             for (String name : group) {
-                all.add(new Name(name.toLowerCase(Locale.ROOT), group != additional));
+                all.add(new Name(name.toLowerCase(Locale.ROOT), group != additional, group != PATH));
                 longest = Math.max(longest, name.length());
             }
         }
@@ -172,6 +172,13 @@ public final class IdentityHeaders {
             }
         }
         return listed;
+    }
+
+    /** Returns whether the header whose name is in the given range of bytes identifies a user. */
+    public boolean namesUser(byte[] b, int start, int end) {
+        return end - start < names.length
+                && Arrays.stream(names[end - start])
+                        .anyMatch(name -> name.namesUser && HeaderField.isSpellingOf(b, start, end, name.text));
     }
 
     /** Returns whether a header is used only between load balancers and their file servers. */

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.listener;
 
+import io.scrimplb.proxy.exchange.CacheGate;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.h1.H1Resources;
@@ -22,6 +23,7 @@ record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resour
         exchanges.setConnector(EndpointProtocol.HTTP, h1);
         exchanges.setConnector(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
         exchanges.setConnector(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
+        exchanges.setCache(new CacheGate(exchanges));
         exchanges.setResponders(exchange -> new ResponderStream(exchanges.resources(), loops.api(), exchange));
         return new LoopResources(loops, loop, context, h1, h2);
     }

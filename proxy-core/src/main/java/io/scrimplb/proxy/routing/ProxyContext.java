@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -34,6 +35,7 @@ public final class ProxyContext {
     private final AccessLog accessLog;
     private final ApplicationCounters unattributed;
     private final BannedClients bans;
+    private final ObjectStore store;
     private final StripedCounters activity;
 
     private final EndpointTrials trials = new EndpointTrials();
@@ -47,8 +49,15 @@ public final class ProxyContext {
     private final long firstRequestNanos;
     private volatile long lastRequestNanos;
 
-    /** @param patience how long a draining connection waits for a request that may already be in transit */
+    /** Creates a context that stores neither files nor responses. */
     public ProxyContext(Supplier<Snapshot> snapshots, AccessLog accessLog, int loops, Duration patience) {
+        this(snapshots, accessLog, loops, patience, ObjectStore.none());
+    }
+
+    /** @param patience how long a draining connection waits for a request that may already be in transit */
+    public ProxyContext(
+            Supplier<Snapshot> snapshots, AccessLog accessLog, int loops, Duration patience, ObjectStore store) {
+        this.store = store;
         this.snapshots = snapshots;
         this.accessLog = accessLog;
         this.unattributed = new ApplicationCounters(RequestCounters.NO_APPLICATION, loops);
@@ -92,6 +101,10 @@ public final class ProxyContext {
     /** Returns the counters for errors that do not belong to any application. */
     public ApplicationCounters unattributed() {
         return unattributed;
+    }
+
+    public ObjectStore store() {
+        return store;
     }
 
     public BannedClients bans() {

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.balance.Balancer;
+import io.scrimplb.proxy.cache.Deployment;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes index and fallback files} of all
  *     endpoints
  * @param scripts whether any endpoint runs scripts
+ * @param deployment null unless requests are cached here
  * @param problems the parts of the spec that were ignored
  */
 public record Upstream(
@@ -63,6 +65,7 @@ public record Upstream(
         int levelsBelow,
         List<String> substitutes,
         boolean scripts,
+        @Nullable Deployment deployment,
         List<SpecProblem> problems) {
     /** An upstream without endpoints, for routes whose requests must not reach any application. */
     public static final Upstream NOBODY = plain(
@@ -116,6 +119,7 @@ public record Upstream(
                 0,
                 List.of(),
                 false,
+                null,
                 List.of());
     }
 
@@ -133,6 +137,7 @@ public record Upstream(
                 levelsBelow,
                 substitutes,
                 scripts,
+                deployment,
                 problems);
     }
 
@@ -218,7 +223,22 @@ public record Upstream(
      * /}. These files matter because they may have stricter access rules than the requested path.
      */
     public boolean hasUnknownSubstitutes() {
-        return levelsBelow > 0 || endpoints.isEmpty();
+        return levelsBelow > 0 || (endpoints.isEmpty() && !remembersEndpoints());
+    }
+
+    /**
+     * Returns whether the cache holds pages of endpoints that may have gone. Their {@link #substitutes} are then kept, so that
+     * the destination of a request can be checked without asking an endpoint.
+     */
+    public boolean remembersEndpoints() {
+        return deployment != null && deployment.balancer() != null;
+    }
+
+    /** Returns whether every endpoint has a known problem, or there is none. An application that sleeps is not away. */
+    public boolean isAway() {
+        return endpoints.stream()
+                .noneMatch(endpoint ->
+                        endpoint.fit() || endpoint.state().health().hold().isWorthWaiting());
     }
 
     /** Returns whether a request may reach a script. Also returns true if the endpoints are not known yet. */

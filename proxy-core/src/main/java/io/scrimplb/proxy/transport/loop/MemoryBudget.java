@@ -60,6 +60,8 @@ public final class MemoryBudget {
     private volatile long reservedHeapBytes;
     private volatile long listBytes;
     private volatile long banBytes;
+    private volatile long cacheBytes;
+    private volatile Runnable heapListener = () -> {};
     private volatile long shortageEndNanos = System.nanoTime();
 
     /**
@@ -113,6 +115,23 @@ public final class MemoryBudget {
         banBytes = bytes;
     }
 
+    /** Sets the heap for the bodies that the cache is fetching or sending. It is deducted from the limit for connections. */
+    public void reserveForCache(long bytes) {
+        cacheBytes = bytes;
+    }
+
+    /** Sets what runs on an event loop whenever that loop has reported its use of the heap. */
+    public void onHeapChange(Runnable listener) {
+        heapListener = listener;
+    }
+
+    /** Returns the heap that connections and the cache have together. */
+    public long sharedHeapLimit() {
+        // As in usableHeap, a third of the reserve belongs to the garbage collector.
+        long free = heapBytes - Math.max(reservedHeapBytes + listBytes, HEAP_RESERVE_BYTES / 3 * 2);
+        return free - Math.min(banBytes, free / 2);
+    }
+
     /**
      * Returns the lender for flow-control windows. It lends 4/5 of the buffer budget at most, so that full windows alone
      * never cause connections to be closed.
@@ -131,10 +150,8 @@ public final class MemoryBudget {
 
     /** Returns the limit for all connections together. */
     public long limit(Area area) {
-        // As in usableHeap, a third of the reserve belongs to the garbage collector.
-        long free = heapBytes - Math.max(reservedHeapBytes + listBytes, HEAP_RESERVE_BYTES / 3 * 2);
         return switch (area) {
-            case HEAP -> free - Math.min(banBytes, free / 2);
+            case HEAP -> sharedHeapLimit() - cacheBytes;
             case BUFFERS -> bufferBytes;
             case SOCKETS -> socketBytes;
         };
@@ -182,7 +199,11 @@ public final class MemoryBudget {
 
     /** Adjusts the usage of an area and returns the new total. */
     long add(Area area, long bytes) {
-        return used[area.ordinal()].addAndGet(bytes);
+        long total = used[area.ordinal()].addAndGet(bytes);
+        if (area == Area.HEAP) {
+            heapListener.run();
+        }
+        return total;
     }
 
     /**

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a request that the cache cannot answer. Everything that needs the disk happens in one task on the site's
+ * Answers one request. Everything that needs the disk happens in one task on the site's
  * {@link DiskQueue}. That task returns a callback, which continues the request on the event loop.
  */
 final class FileRequest {
@@ -55,15 +55,22 @@ final class FileRequest {
         this.request = call.request();
     }
 
-    /** @param lookup the cache lookup for this request, or null if the method is neither GET nor HEAD */
-    void start(FileCache.@Nullable Lookup lookup) {
+    /** Sends a stored response. If there is no memory for that, the file is streamed from the disk instead. */
+    void send(StoredFile.Entry stored) {
+        if (!call.sendStored(stored.head(), stored.body())) {
+            start(null);
+        }
+    }
+
+    /** @param place where the response may be stored, or null to store nothing */
+    void start(@Nullable StoredFile place) {
         Optional<String> path = decodedPath(request.target());
         if (path.isEmpty()) {
             Response.of(400).begin(call);
             return;
         }
         mayBeMultipart = request.header("Range").orElse("").contains(",") && reserve(ResponseLimits.Kind.MULTIPART);
-        submit((root, resolver) -> resolve(path.get(), root, resolver, lookup));
+        submit((root, resolver) -> resolve(path.get(), root, resolver, place));
     }
 
     /**
@@ -106,7 +113,7 @@ final class FileRequest {
         return next;
     }
 
-    private Runnable resolve(String path, DocumentRoot root, Resolver resolver, FileCache.@Nullable Lookup lookup)
+    private Runnable resolve(String path, DocumentRoot root, Resolver resolver, @Nullable StoredFile place)
             throws IOException {
         boolean wantsPage = request.header("Accept").orElse("").contains("text/html");
         Resolver.Answer answer = resolver.resolve(path, wantsPage);
@@ -121,15 +128,16 @@ final class FileRequest {
         if (answer instanceof Resolver.Refusal refusal) {
             return new Sending(Response.of(refusal.status().code()));
         }
+        boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
         if (answer instanceof Resolver.AddSlash) {
             // Redirect to the path with a trailing slash. Use 301 only for GET and HEAD. Other methods get 308, because
             // a client may follow a 301 with GET instead of the original method.
             String query =
                     request.target().substring(withoutQuery(request.target()).length());
-            return new Sending(Response.of(
-                    lookup != null ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
+            return new Sending(
+                    Response.of(reads ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
         }
-        if (lookup == null) {
+        if (!reads) {
             return new Sending(Response.of(405, new HttpHeader("Allow", "GET, HEAD")));
         }
         if (answer instanceof Resolver.Listing listing) {
@@ -142,10 +150,10 @@ final class FileRequest {
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
         boolean isOwn = List.of(ownPath, path + LocalContent.PAGE_SUFFIX)
                 .contains(found.file().path());
-        if (request.method().equals("GET") && isOwn) {
-            lookup.keep(response);
-        }
-        return new Sending(response);
+        StoredFile.Entry stored = place != null && request.method().equals("GET") && isOwn
+                ? place.keep(response, MediaTypes.of(found.file().name()))
+                : null;
+        return stored == null ? new Sending(response) : () -> send(stored);
     }
 
     /**

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.AcceptEncoding;
+import io.scrimplb.proxy.http.ByteRange;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.spec.LocalContent;

@@ -21,12 +21,12 @@ import java.util.Optional;
 /** Serves the directory of one application. Thread-safe. */
 final class FileServer implements DirectoryServer {
     private final Site site;
-    private final FileCache cache;
+
     private final ApplicationProblem stall;
 
-    FileServer(Site site, FileCache cache, ApplicationProblem stall) {
+    FileServer(Site site, ApplicationProblem stall) {
         this.site = site;
-        this.cache = cache;
+
         this.stall = stall;
     }
 
@@ -40,12 +40,12 @@ final class FileServer implements DirectoryServer {
         LoopCall call = (LoopCall) given;
         RequestInfo request = call.request();
         boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
-        FileCache.Lookup lookup = reads ? cache.lookUp(site, request) : null;
-        Response cached = lookup == null ? null : lookup.response();
-        if (cached == null) {
-            new FileRequest(site, call).start(lookup);
+        StoredFile place = reads ? new StoredFile(call.store(), site, request, call.mayCompress()) : null;
+        StoredFile.Entry stored = place == null ? null : place.find();
+        if (stored == null) {
+            new FileRequest(site, call).start(place);
         } else {
-            cached.begin(call);
+            new FileRequest(site, call).send(stored);
         }
     }
 
@@ -100,7 +100,7 @@ final class FileServer implements DirectoryServer {
 
     @Override
     public void close() {
-        cache.removeAll(site);
+
         site.php().ifPresent(PhpServer::close);
     }
 }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the file servers of a process. They all share one cache, one set of limits and one directory for temporary
+ * Creates the file servers of a process. They all share one set of limits and one directory for temporary
  * files.
  *
  * <p>Do not replace this class with a lambda in {@code FilesModule}. Every backend would then load {@link
@@ -31,7 +31,7 @@ public final class FileServers implements DirectoryServers {
     private final Duration diskTimeout;
     private final TemporaryFiles temporary;
     private final PhpWorkers workers;
-    private final FileCache cache = new FileCache();
+
     private final ResponseLimits limits = new ResponseLimits();
 
     /** @param state the directory for temporary files; empty to use the system's temporary directory */
@@ -60,6 +60,6 @@ public final class FileServers implements DirectoryServers {
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
         Site site =
                 new Site(directory, disk, temporary, new ApplicationProblem(application, held), php, limits, refusals);
-        return new FileServer(site, cache, new ApplicationProblem(application, held));
+        return new FileServer(site, new ApplicationProblem(application, held));
     }
 }

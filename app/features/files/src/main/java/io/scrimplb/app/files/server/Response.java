@@ -7,6 +7,7 @@ import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Date;
@@ -41,6 +42,30 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
     /** Wraps an ISO-8859-1 string in a buffer. */
     static ByteBuf text(String bytes) {
         return Unpooled.wrappedBuffer(bytes.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** Reads the whole body, of the given length, and frees the response. Blocks. */
+    byte[] readAll(int length) throws IOException {
+        ByteBuf all = Unpooled.wrappedBuffer(new byte[length]).clear();
+        try {
+            moveTo(all, start);
+            while (rest != null && rest.hasMore()) {
+                moveTo(all, rest.read());
+            }
+        } finally {
+            if (rest != null) {
+                rest.close();
+            }
+        }
+        return all.array();
+    }
+
+    private static void moveTo(ByteBuf all, ByteBuf piece) {
+        try {
+            all.writeBytes(piece);
+        } finally {
+            piece.release();
+        }
     }
 
     /** Sends the head and the beginning of the body. */

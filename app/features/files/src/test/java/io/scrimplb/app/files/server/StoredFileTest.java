@@ -12,7 +12,10 @@ import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.proxy.cache.ObjectStore;
+import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -26,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class FileCacheTest {
+final class StoredFileTest {
 
     private volatile long nowNanos;
 
@@ -81,7 +84,7 @@ final class FileCacheTest {
 
     @Test
     void keepsAResponseOnlyForOneDirectoryAndOneSecond() throws IOException {
-        FileCache cache = new FileCache(() -> nowNanos, 100_000);
+        ObjectStore cache = storeOf(1 << 20);
         Site served = siteAt(site.root());
 
         assertThat(keeps(cache, served, "/a.txt")).isTrue();
@@ -99,18 +102,34 @@ final class FileCacheTest {
     }
 
     @Test
-    void holdsNoMoreThanItsCapacity() throws IOException {
-        site.write("one", "x".repeat(30_000));
-        site.write("two", "x".repeat(30_000));
-        FileCache cache = new FileCache(() -> nowNanos, 50_000);
+    void storesALargeFileOnlyForItsCompressedCopies() throws IOException {
+        site.write("large", "x".repeat(100_000));
+        site.write("huge", "x".repeat(300_000));
+        ObjectStore store = storeOf(4 << 20);
         Site served = siteAt(site.root());
 
-        assertThat(keeps(cache, served, "/one")).isTrue();
-        assertThat(keeps(cache, served, "/two")).isFalse();
-        assertThat(keeps(cache, served, "/a.txt")).isTrue();
+        assertThat(keep(store, served, "/large", "text/css", true)).isNotNull();
+        assertThat(keep(store, served, "/large", "text/css", false)).isNull();
+        assertThat(keep(store, served, "/large", "image/png", true)).isNull();
+        assertThat(keep(store, served, "/huge", "text/css", true)).isNull();
+    }
 
-        nowNanos += Duration.ofSeconds(1).toNanos();
-        assertThat(keeps(cache, served, "/two")).isTrue();
+    @Test
+    void keepsTheBodyWithItsCopiesOnlyWhileItsBytesAreTheSame() throws IOException {
+        site.write("f", "one");
+        ObjectStore store = storeOf(1 << 20);
+        Site served = siteAt(site.root());
+        StoredBody first = keep(store, served, "/f", "text/css", true).body();
+
+        assertThat(keep(store, served, "/f", "text/css", true).body()).isSameAs(first);
+        site.write("f", "two");
+        assertThat(keep(store, served, "/f", "text/css", true).body().content())
+                .asString()
+                .isEqualTo("two");
+    }
+
+    private ObjectStore storeOf(long heapBytes) {
+        return new ObjectStore(new MemoryBudget(1, heapBytes, heapBytes, heapBytes), () -> nowNanos);
     }
 
     private static Site siteAt(Path root) {
@@ -126,15 +145,20 @@ final class FileCacheTest {
                 new RefusalLog(InstantSource.system(), line -> {}));
     }
 
-    private static boolean keeps(FileCache cache, Site served, String path) throws IOException {
-        String text = Files.readString(Path.of(served.settings().dir() + path));
-        cache.lookUp(served, request(path))
-                .keep(new Response(Response.head(200, List.of(), -1), Response.text(text), null));
+    private static boolean keeps(ObjectStore cache, Site served, String path) throws IOException {
+        keep(cache, served, path, "text/plain", false);
         return hits(cache, served, path);
     }
 
-    private static boolean hits(FileCache cache, Site served, String path) throws IOException {
-        return cache.lookUp(served, request(path)).response() != null;
+    private static StoredFile.Entry keep(ObjectStore store, Site served, String path, String type, boolean mayCompress)
+            throws IOException {
+        String text = Files.readString(Path.of(served.settings().dir() + path));
+        Response response = new Response(Response.head(200, List.of(), text.length()), Response.text(text), null);
+        return new StoredFile(store, served, request(path), mayCompress).keep(response, type);
+    }
+
+    private static boolean hits(ObjectStore cache, Site served, String path) throws IOException {
+        return new StoredFile(cache, served, request(path), false).find() != null;
     }
 
     private static RequestInfo request(String path) throws IOException {

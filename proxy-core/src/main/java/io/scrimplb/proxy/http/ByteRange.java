@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.server;
+package io.scrimplb.proxy.http;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A range of bytes (RFC 9110, 14.1.2). Both ends are inclusive. */
-record ByteRange(long first, long last) {
+public record ByteRange(long first, long last) {
 
     /** Maximum number of ranges per request. A request with more ranges gets the whole file. */
     private static final int MAX_RANGES = 32;
@@ -16,12 +16,12 @@ record ByteRange(long first, long last) {
 
     private static final Pattern RANGE = Pattern.compile("([0-9]*) *- *([0-9]*)");
 
-    long length() {
+    public long length() {
         return last - first + 1;
     }
 
     /** Returns the Content-Range header value for a file of the given size. */
-    String of(long size) {
+    public String of(long size) {
         return "bytes " + first + "-" + last + "/" + size;
     }
 
@@ -34,7 +34,7 @@ record ByteRange(long first, long last) {
      * <li>no list at all, if the header should be ignored and the whole file sent.
      * </ul>
      */
-    static Optional<List<ByteRange>> parse(String header, long size) {
+    public static Optional<List<ByteRange>> parse(String header, long size) {
         if (size == 0 || header.length() <= UNIT.length() || !header.regionMatches(true, 0, UNIT, 0, UNIT.length())) {
             return Optional.empty();
         }

@@ -1,0 +1,284 @@
+package io.scrimplb.proxy.cache;
+
+import io.netty.buffer.ByteBuf;
+import io.scrimplb.proxy.cache.policy.CacheRequest;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A response that one event loop fetches, and that requests on any event loop read as it arrives. Thread-safe.
+ *
+ * <p>The body is fetched as fast as the application sends it, so a slow reader delays nobody. A body of unknown length may
+ * outgrow the cache. It then {@linkplain #isOverflowing overflows}: it takes no new readers, and advances at the pace of
+ * those that it has.
+ */
+public final class Fill {
+    /** An overflowing body pauses while a reader is this far behind. */
+    public static final int WINDOW_BYTES = 128 * 1024;
+
+    private static final int BLOCK_BYTES = 16 * 1024;
+    private static final byte[] EMPTY = {};
+
+    /** A request that waits for the response, or reads it. */
+    public final class Reader {
+        private final BodyCursor cursor;
+        private final Runnable wake;
+        private volatile boolean dropped;
+
+        private Reader(BodyCursor cursor, Runnable wake) {
+            this.cursor = cursor;
+            this.wake = wake;
+        }
+
+        public Fill fill() {
+            return Fill.this;
+        }
+
+        public BodyCursor cursor() {
+            return cursor;
+        }
+
+        /** Returns whether the response, or the rest of its body, will never arrive. */
+        public boolean isCut() {
+            return dropped || failed;
+        }
+
+        /** Returns whether this reader was cut off for being too slow. */
+        public boolean isDropped() {
+            return dropped;
+        }
+
+        /** Lets an overflowing body go on, if it has paused for this reader. */
+        public void reportProgress() {
+            Runnable paused = resume;
+            if (paused != null) {
+                paused.run();
+            }
+        }
+
+        public void leave() {
+            synchronized (Fill.this) {
+                readers.remove(this);
+                releaseIfUnused();
+            }
+            reportProgress();
+        }
+    }
+
+    private final ObjectStore store;
+    private final CacheRequest request;
+    private final long beganNanos;
+
+    /** Identifies the object among the fills for its URL. Null if other requests cannot share this fill. */
+    private final @Nullable String object;
+
+    private volatile @Nullable StoredResponse response;
+    private volatile boolean complete;
+    private volatile boolean failed;
+    private volatile @Nullable Runnable resume;
+
+    // Guarded by this.
+    private final Set<Reader> readers = new LinkedHashSet<>();
+    private BodyCursor.Block last = new BodyCursor.Block(EMPTY, 0);
+    private long length;
+    private long reservedBytes;
+
+    /** Null once the body overflows. */
+    private BodyCursor.@Nullable Block first = last;
+
+    Fill(ObjectStore store, CacheRequest request, @Nullable String object, long beganNanos) {
+        this.store = store;
+        this.request = request;
+        this.object = object;
+        this.beganNanos = beganNanos;
+    }
+
+    /** Returns the request that fetches the response. Only its event loop may read more than its URL. */
+    CacheRequest request() {
+        return request;
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    public boolean isFetchedBy(CacheRequest candidate) {
+        return request == candidate;
+    }
+
+    public long beganNanos() {
+        return beganNanos;
+    }
+
+    /** Returns whether a new request for an object should read this fill. A response that never ends takes none for ever. */
+    boolean fetches(String wanted, long nowNanos) {
+        StoredResponse known = response;
+        return wanted.equals(object) && (known == null || known.lifetime().isFresh(nowNanos) || known.length() >= 0);
+    }
+
+    /**
+     * Adds a reader, or returns null if the beginning of the body is gone.
+     *
+     * @param wake called on any thread when there is news. It must not block
+     */
+    public synchronized @Nullable Reader join(Runnable wake) {
+        if (first == null) {
+            return null;
+        }
+        Reader reader = new Reader(new BodyCursor(first), wake);
+        readers.add(reader);
+        return reader;
+    }
+
+    /** Returns the response, or null while its head has not arrived. */
+    public @Nullable StoredResponse response() {
+        return response;
+    }
+
+    public boolean isComplete() {
+        return complete;
+    }
+
+    // ---- For the fetching event loop
+
+    public synchronized boolean hasReaders() {
+        return !readers.isEmpty();
+    }
+
+    /** Publishes the head. Returns false, and changes nothing, if there is no memory for a body of the stated length. */
+    public synchronized boolean begin(StoredResponse head) {
+        if (!head.isComplete() && head.length() > 0) {
+            if (head.length() > store.maxBodyBytes() || !store.reserve(head.length())) {
+                return false;
+            }
+            reservedBytes = head.length();
+            addBlock((int) head.length());
+        }
+        response = head;
+        return true;
+    }
+
+    /** Copies the next part of the body. */
+    public synchronized void append(ByteBuf part) {
+        while (part.isReadable()) {
+            if (last.length == last.bytes.length) {
+                reserveBlock();
+                addBlock(BLOCK_BYTES);
+            }
+            int count = Math.min(part.readableBytes(), last.bytes.length - last.length);
+            part.readBytes(last.bytes, last.length, count);
+            int filled = last.length + count;
+            last.length = filled;
+            length += count;
+        }
+    }
+
+    /**
+     * Copies the last part of a body of known length.
+     *
+     * @param whenWhole gets the whole body before any reader sees that part
+     */
+    public void appendLast(ByteBuf part, Consumer<byte[]> whenWhole) {
+        BodyCursor.Block only;
+        synchronized (this) {
+            only = last;
+            length += part.readableBytes();
+        }
+        part.readBytes(only.bytes, only.length, part.readableBytes());
+        whenWhole.accept(only.bytes);
+        only.length = only.bytes.length;
+    }
+
+    private void reserveBlock() {
+        if (first != null && length < store.maxBodyBytes() && store.reserve(BLOCK_BYTES)) {
+            reservedBytes += BLOCK_BYTES;
+        } else {
+            first = null;
+            shrinkReservation(backlog());
+        }
+    }
+
+    private void addBlock(int bytes) {
+        BodyCursor.Block added = new BodyCursor.Block(new byte[bytes], 0);
+        last.next = added;
+        last = added;
+    }
+
+    public synchronized boolean isOverflowing() {
+        return first == null;
+    }
+
+    /** Returns how far the slowest reader is behind. */
+    private long backlog() {
+        return length
+                - readers.stream()
+                        .mapToLong(reader -> reader.cursor.position())
+                        .min()
+                        .orElse(length);
+    }
+
+    /**
+     * Returns whether the fetch has to wait for a reader.
+     *
+     * @param onProgress called on any thread when it is worth asking again
+     */
+    public synchronized boolean mustPause(Runnable onProgress) {
+        if (first != null) {
+            return false;
+        }
+        resume = onProgress;
+        return backlog() > WINDOW_BYTES;
+    }
+
+    /** Cuts off the readers for which the fetch has paused, if they keep another reader waiting. */
+    public synchronized void dropLaggards() {
+        if (readers.stream().anyMatch(reader -> reader.cursor.position() == length)) {
+            for (Reader reader : readers) {
+                reader.dropped = length - reader.cursor.position() > WINDOW_BYTES;
+            }
+            wakeReaders();
+        }
+    }
+
+    /** Returns a copy of the body so far. Not available once it {@linkplain #isOverflowing overflows}. */
+    public synchronized byte[] content() {
+
+        ByteBuffer all = ByteBuffer.allocate((int) length);
+        for (BodyCursor.Block block = first; block != null; block = block.next) {
+            all.put(block.bytes, 0, block.length);
+        }
+        return all.array();
+    }
+
+    /** Ends the fill with a complete body. */
+    public synchronized void complete() {
+        complete = true;
+        releaseIfUnused();
+        wakeReaders();
+    }
+
+    /** Ends the fill without a response that can be shared, or in the middle of the body. Has no effect once it is complete. */
+    public synchronized void fail() {
+        failed = !complete;
+        releaseIfUnused();
+        wakeReaders();
+    }
+
+    public synchronized void wakeReaders() {
+        readers.forEach(reader -> reader.wake.run());
+    }
+
+    private void releaseIfUnused() {
+        if (readers.isEmpty() && (complete || failed)) {
+            first = null;
+            shrinkReservation(0);
+        }
+    }
+
+    private void shrinkReservation(long neededBytes) {
+        if (reservedBytes > neededBytes) {
+            store.release(reservedBytes - neededBytes);
+            reservedBytes = neededBytes;
+        }
+    }
+}
