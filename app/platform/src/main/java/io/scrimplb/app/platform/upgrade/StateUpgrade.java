@@ -51,6 +51,8 @@ public final class StateUpgrade {
                 UndoRecordsToFormat5.convert(files);
             },
             // Format 6 only allows more values, which the earlier releases would misread.
+            files -> {},
+            // Format 7 only allows the key 'cache', for which the earlier releases would close the application.
             files -> {});
 
     /** The names at the top of a state directory that hold each role's state. The rest are caches or the operator's files. */

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  */
 public record StateFormat(Path state, Role role) {
     /** The version that this release reads and writes. */
-    public static final int CURRENT = 6;
+    public static final int CURRENT = 7;
 
     /** The subdirectory with a backup from before each upgrade. */
     public static final String COPIES = "before-upgrade";

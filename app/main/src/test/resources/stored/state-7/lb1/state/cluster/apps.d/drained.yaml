@@ -1,0 +1,2 @@
+files: /proc/self/cwd/www/drained
+domains: drained.example.com

@@ -1,0 +1,3 @@
+files: /proc/self/cwd/www/opened
+domains: opened.example.com
+public: true

@@ -1,0 +1,2 @@
+files: /usr/share
+domains: share.example.com

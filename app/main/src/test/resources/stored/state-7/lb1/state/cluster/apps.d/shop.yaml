@@ -1,0 +1,2 @@
+files: /proc/self/cwd/www/shop
+domains: shop.example.com

@@ -1,0 +1,2 @@
+files: /proc/self/cwd/www
+domains: revoked.example.com

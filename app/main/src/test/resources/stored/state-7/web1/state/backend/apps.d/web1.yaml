@@ -1,0 +1,2 @@
+files: /proc/self/cwd/www
+domains: web1.example.com
