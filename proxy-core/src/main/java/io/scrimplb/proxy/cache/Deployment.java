@@ -21,7 +21,12 @@ import org.jspecify.annotations.Nullable;
 public final class Deployment {
     /** What tells one running copy of the application from the next. */
     private record Instance(
-            String member, InetSocketAddress address, String name, String version, Optional<LocalContent> content) {}
+            String member,
+            InetSocketAddress address,
+            String name,
+            String version,
+            Optional<LocalContent> content,
+            String instance) {}
 
     private final ApplicationCache cache;
     private final List<Object> definition;
@@ -61,7 +66,12 @@ public final class Deployment {
         for (EndpointSpec endpoint : spec.endpoints()) {
             if (!endpoint.name().equals(EndpointSpec.STOPPED)) {
                 var instance = new Instance(
-                        endpoint.member(), endpoint.address(), endpoint.name(), endpoint.version(), endpoint.content());
+                        endpoint.member(),
+                        endpoint.address(),
+                        endpoint.name(),
+                        endpoint.version(),
+                        endpoint.content(),
+                        endpoint.instance());
                 arrivals.put(instance, known.getOrDefault(instance, next));
             }
         }
