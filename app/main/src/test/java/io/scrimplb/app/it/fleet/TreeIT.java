@@ -140,7 +140,24 @@ class TreeIT {
         aSlowClientSlowsTheApplication(top, leaf);
         applicationsThatSpeakHttp2OrTls(top, leaf);
         anApplicationBehindATunnel(top, leaf);
+        aPurgeAtTheTopNamesTheChild(top, leaf);
         aChildDrainsWithoutALostRequest(top, leaf, secondLeaf);
+    }
+
+    private void aPurgeAtTheTopNamesTheChild(Level top, Level leaf) throws Exception {
+        announce(leaf, "cached", named("page"), "\"cache\": \"1h\"");
+        Waiting.until(
+                "routed",
+                () -> request(top.address(), "GET", "cached.test", CLIENT).status() == 200);
+
+        HttpResponse<String> refusal = Operator.send(HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + top.admin().port() + "/api/v1/cache/cached/purge"))
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build());
+
+        assertThat(refusal.statusCode()).isEqualTo(409);
+        assertThat(refusal.body()).contains("cached is served through ", "run 'scrimp cache purge cached' there");
+        admin(leaf, "POST", "cache/cached/purge", "");
     }
 
     private void oneClientAndOneRequest(Level top, Level leaf) throws Exception {

@@ -221,6 +221,12 @@ final class ChangeEventsTest {
         await().until(() -> lb.plain("news.test", "GET /").status() == 200);
         assertThat(assertNoEvent("POST cache/news/purge?dry-run=true", "").status())
                 .isEqualTo(400);
+        String viewer = send("POST api-tokens", "{'name': 'reader', 'role': 'viewer'}")
+                .json()
+                .path("token")
+                .asText();
+        assertThat(lb.admin("POST " + API + "cache/news/purge", "", viewer).status())
+                .isEqualTo(403);
         assertEvent("POST cache/news/purge", "", "news cache purged by admin: 0 objects (0 B) on 1 load balancer");
         send("DELETE config/static-backends/news", "");
     }
