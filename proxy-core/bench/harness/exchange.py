@@ -61,6 +61,6 @@ def check(name: str, port: int, path: str, expected: bytes, encrypted: bool) -> 
             seen = f"{status} and {len(body)} bytes"
             raise Failure(f"{name} answers {path} with {seen}, not with the origin's {len(expected)}")
         endpoints.add(endpoint)
-    # A file comes from the proxy itself.
-    if len(endpoints) < 2 and not path.startswith("/files/"):
+    # A file or a cached response comes from the proxy itself.
+    if len(endpoints) < 2 and not path.startswith(("/files/", "/packed/", "/cache/")):
         raise Failure(f"{name} used only the endpoint {endpoints}, not both")

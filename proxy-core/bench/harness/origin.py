@@ -29,6 +29,7 @@ def _page(size: int) -> bytes:
 PAGE = _page(51_200)
 BODIES = {"/small": SMALL, "/10k": TEN_K, "/100k": HUNDRED_K, "/1m": ONE_M}
 BODIES |= {"/files/10k": TEN_K, "/files/1m": ONE_M, "/gzip/50k": PAGE}
+BODIES |= {"/cache/10k": TEN_K, "/cache/500k": ONE_M[:512_000], "/cache/50k": PAGE, "/packed/300k.html": _page(307_200)}
 
 
 def temporary_paths(directory: Path) -> str:
@@ -46,23 +47,29 @@ def nginx_main(directory: Path) -> str:
 
 def write_files(directory: Path) -> Path:
     """A directory for a peer to serve by itself."""
-    (directory / "www/files").mkdir(parents=True)
-    for name in ("10k", "1m"):
-        (directory / "www/files" / name).write_bytes(BODIES[f"/files/{name}"])
+    _write_bodies(directory / "www", ("/files/", "/packed/"))
     return directory / "www"
+
+
+def _write_bodies(directory: Path, prefixes: tuple[str, ...]) -> None:
+    for path, body in BODIES.items():
+        if path.startswith(prefixes):
+            file = directory / path[1:]
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(body)
 
 
 def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
     (directory / "1m").write_bytes(ONE_M)
     (directory / "100k").write_bytes(HUNDRED_K)
-    (directory / "gzip").mkdir()
-    (directory / "gzip/50k").write_bytes(PAGE)
+    _write_bodies(directory, ("/gzip/", "/cache/"))
     servers = "\n".join(
         f"""  server {{
     listen 127.0.0.1:{port} backlog=4096;
     add_header X-Endpoint {port};
     root {directory};
     location /gzip/ {{ default_type text/html; }}
+    location /cache/ {{ default_type text/html; }}
     location = /small {{ return 200 "{SMALL.decode()}"; }}
     location = /10k {{ set $part "{TEN_K[:2560].decode()}"; return 200 "$part$part$part$part"; }}
   }}"""

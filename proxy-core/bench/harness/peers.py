@@ -39,12 +39,13 @@ class Site:
     admin_port: int = 0  # of Scrimp LB; 0 for any
     files: Path | None = None  # served below /files, when a scenario asks for it
     gzip: bool = False  # whether a scenario asks for compressed responses below /gzip
+    cache: bool = False  # whether it asks for cached pages below /cache, and compressed files below /packed
     http3: bool = False  # whether a scenario asks for HTTP/3; Caddy always has it
 
 
 class Nginx:
     name = "nginx"
-    protocols = ("http", "https", "tcp", "files", "gzip")
+    protocols = ("http", "https", "tcp", "files", "gzip", "cache", "cache-tls", "copies")
 
     def version(self) -> list[str]:
         return [tools.path_of("nginx"), "-v"]
@@ -62,6 +63,10 @@ class Nginx:
         compressed = "location /gzip/ { proxy_pass http://origin; gzip on; gzip_comp_level 4; gzip_vary on; }"
         # Scrimp LB caches files too.
         cached = "tcp_nopush on; open_file_cache max=100; open_file_cache_valid 1s;"
+        # gzip has its default level here, which is the fastest.
+        packing = "gzip on; gzip_vary on;"
+        hits = f"location /cache/ {{ proxy_pass http://origin; proxy_cache pages; proxy_cache_valid 5s; {packing} }}"
+        packed = f"location /packed/ {{ root {site.files}; default_type text/html; {cached} {packing} }}"
         configuration = site.directory / "nginx.conf"
         # A response that does not fit the buffers would go through a file by default: slower, so not here.
         configuration.write_text(f"""{f"load_module {module};" if module else ""}
@@ -71,6 +76,7 @@ http {{
   access_log off; {temporary_paths(site.directory)}
   sendfile on; tcp_nodelay on;
   keepalive_timeout 600s; keepalive_requests 1000000000; client_header_timeout 10s;{defaults}
+  {f"proxy_cache_path {site.directory}/cache keys_zone=pages:1m;" if site.cache else ""}
   upstream origin {{
     {servers}
     keepalive {_KEPT}; keepalive_requests 1000000000; keepalive_timeout 60s;
@@ -79,6 +85,7 @@ http {{
   server {{
     listen 127.0.0.1:{site.http_port}; {encrypted} server_name {HOST};
     {f"location /files/ {{ root {site.files}; {cached} }}" if site.files else ""}
+    {packed if site.cache and site.files else ""}
     location / {{
       proxy_pass http://origin; proxy_http_version 1.1;
       proxy_connect_timeout 3s; proxy_read_timeout 60s; proxy_max_temp_file_size 0;
@@ -90,6 +97,7 @@ http {{
       proxy_set_header X-Forwarded-Port $server_port;
       proxy_set_header X-Real-IP $remote_addr;
       {compressed if site.gzip else ""}
+      {hits if site.cache else ""}
     }}
   }}
 }}
@@ -157,7 +165,7 @@ listen raw
 
 class Caddy:
     name = "caddy"
-    protocols = ("http", "https", "h3")
+    protocols = ("http", "https", "h3", "copies")
 
     def version(self) -> list[str]:
         return [tools.path_of("caddy"), "version"]
@@ -192,10 +200,18 @@ class Caddy:
 
     @staticmethod
     def _site(site: Site, address: str, port: int, tls: str) -> str:
+        # Caddy has no cache, so it fetches and compresses each page.
+        copies = f"""@copies path /cache/* /packed/*
+  encode @copies zstd gzip
+  handle /packed/* {{
+    root * {site.files}
+    file_server
+  }}"""
         # Caddy sets X-Forwarded-For, -Proto and -Host by itself.
         return f"""{address}:{port} {{
   bind 127.0.0.1
   {tls}
+  {copies if site.cache and site.files else ""}
   reverse_proxy {" ".join(site.endpoints)} {{
     lb_policy round_robin
     header_up X-Forwarded-Port {port}
@@ -247,7 +263,7 @@ class Traefik:
 class Scrimp:
     """Our jar with the options that the package and the image give it."""
 
-    protocols = ("http", "https", "tcp", "files", "gzip", "h3")
+    protocols = ("http", "https", "tcp", "files", "gzip", "h3", "cache", "cache-tls", "copies")
 
     name: str
     jar: Path
@@ -304,6 +320,12 @@ def _configuration(site: Site) -> dict:
     if site.gzip:
         backends.append({**web, "name": "compressed", "paths": ["/gzip"], "compress": True})
     files = [{**web, "name": "files", "paths": ["/files"], "files": str(site.files)}] if site.files else []
+    if site.cache:
+        cached = {**web, "paths": ["/cache"], "cache": "5s", "compress": True}
+        ports = [site.http_port, site.https_port] if site.certificate else [site.http_port]
+        backends += [{**cached, "name": f"cached-{port}", "listen-port": port} for port in ports]
+    if site.cache and site.files:
+        files.append({**web, "name": "packed", "paths": ["/packed"], "files": str(site.files), "compress": True})
     return {
         "bind-address": "127.0.0.1",
         "port": 0,

@@ -31,7 +31,15 @@ def session(leader: int) -> list[int]:
 def cpu_seconds(pids: list[int]) -> float:
     """Returns the CPU time of processes, including compilers and threads that have ended."""
     # This is the clock that clock_getcpuclockid(3) returns.
-    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
+    return sum(_cpu_seconds(pid) for pid in pids)
+
+
+def _cpu_seconds(pid: int) -> float:
+    try:
+        return time.clock_gettime(~pid << 3 | 2)
+    except OSError:
+        # nginx's cache loader ends after a minute, during the warm-up.
+        return 0
 
 
 def megabytes(leader: int) -> tuple[float, float]:

@@ -23,14 +23,15 @@ class Scenario:
     name: str
     title: str
     protocol: str  # "http", "https": the peer reads requests; "tcp": it only passes bytes; "files": it has no origin;
-    # "gzip": it compresses the origin's responses; "h3": as "https", by HTTP/3
+    # "gzip": it compresses the origin's responses; "h3": as "https", by HTTP/3; "cache": it answers from its cache;
+    # "cache-tls": the same by TLS; "copies": it compresses a file or a page, which it may cache
     clients: list[Clients]
     paths: tuple[str, ...] = ("/small",)
     headers: tuple[str, ...] = ()
     training_seconds: int = 15  # of load that is not measured, in which a JVM compiles the code for this scenario
 
     def encrypted(self) -> bool:
-        return self.protocol in ("https", "h3")
+        return self.protocol in ("https", "h3", "cache-tls")
 
     def rate(self) -> int:
         return sum(clients.connections * clients.requests for clients in self.clients)
@@ -53,6 +54,7 @@ BROWSER_HEADERS = (
 
 _BROWSERS = [Clients(10, 50, streams=6, kept=False), Clients(10, 20, kept=False)]
 _STEADY = [Clients(20, 50)]
+_GZIP = ("accept-encoding: gzip",)
 
 # What `run cpu` measures by default. One process serves them in this order.
 HEADLINE = [
@@ -72,7 +74,13 @@ _FURTHER = [
     Scenario("1000", "1,000 keep-alive connections", "http", [Clients(1000, 2)]),
     Scenario("tcp-bulk", "TCP, 1 MB", "tcp", [Clients(5, 10)], ("/1m",)),
     Scenario("file-1m", "A static file of 1 MB", "files", [Clients(5, 10)], ("/files/1m",)),
-    Scenario("gzip", "50 KB of HTML, compressed", "gzip", [Clients(2, 20)], ("/gzip/50k",), ("accept-encoding: gzip",)),
+    Scenario("gzip", "50 KB of HTML, compressed", "gzip", [Clients(2, 20)], ("/gzip/50k",), _GZIP),
+    Scenario("cache", "A cache hit of 10 KB", "cache", _STEADY, ("/cache/10k",)),
+    Scenario("cache-500k", "A cache hit of 500 KB", "cache", [Clients(5, 20)], ("/cache/500k",)),
+    Scenario("cache-h2", "A cache hit of 10 KB by HTTP/2", "cache-tls", [Clients(20, 50, streams=6)], ("/cache/10k",)),
+    Scenario("cache-tls-500k", "A cache hit of 500 KB by HTTPS", "cache-tls", [Clients(5, 20)], ("/cache/500k",)),
+    Scenario("cache-gzip", "A cached page of 50 KB, compressed", "copies", [Clients(4, 25)], ("/cache/50k",), _GZIP),
+    Scenario("file-gzip", "A file of 300 KB, compressed", "copies", [Clients(2, 10)], ("/packed/300k.html",), _GZIP),
     Scenario("h3", "HTTP/3", "h3", [Clients(1, 500, kept=False)]),
 ]
 BY_NAME = {scenario.name: scenario for scenario in HEADLINE + _FURTHER}

@@ -63,8 +63,9 @@ class Stage:
             admin_port=self.ports.free(),
             certificate=self.certificate if any(scenario.encrypted() for scenario in scenarios) else None,
             endpoints=tuple(f"127.0.0.1:{port}" for port in self.endpoints),
-            files=origin.write_files(home) if "files" in protocols else None,
+            files=origin.write_files(home) if {"files", "copies"} & set(protocols) else None,
             gzip="gzip" in protocols,
+            cache=bool({"cache", "cache-tls", "copies"} & set(protocols)),
             http3="h3" in protocols,
         )
 
