@@ -5,7 +5,6 @@ import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderLines;
-import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestHead;
 import java.util.List;
 import java.util.Locale;
@@ -19,8 +18,10 @@ public final class CompressionStage {
     /** Minimum body size for compression. A smaller response fits in a single packet anyway. */
     private static final int MIN_BYTES = 512;
 
+    private static final List<ContentCoding> ALL = List.of(ContentCoding.values());
     private static final String ACCEPT_ENCODING = "Accept-Encoding";
     private static final String ETAG = "ETag";
+    private static final HeaderEdit VARY = HeaderEdit.set("Vary", ACCEPT_ENCODING);
 
     private final Compressors compressors;
     private final List<ContentCoding> accepted;
@@ -42,14 +43,14 @@ public final class CompressionStage {
     public CompressionStage(Compressors compressors, RequestHead request, HeaderEdits edits) {
         this.compressors = compressors;
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
-        accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
-        List<ContentCoding> all = List.of(ContentCoding.values());
+        accepted = unchanged ? List.of() : compressors.accepted(value(request, "accept-encoding"));
+
         // Turn our ETag W/"a-gzip" back into the application's "a", so that the application can answer 304. Skip this
         // for a GET or HEAD that needs uncompressed content, such as a range request. Given a 304, Chromium wrongly
         // reads the range from its cached gzip copy.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
-        cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
-        restoreTags(request, "If-Match", all, edits);
+        cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : ALL, edits);
+        restoreTags(request, "If-Match", ALL, edits);
     }
 
     /** Returns whether the filters and the client allow compression. */
@@ -95,15 +96,14 @@ public final class CompressionStage {
         if (status == 204 || status == 205 || response.cause().isPresent()) {
             return null;
         }
-        List<HttpHeader> headers = response.headers();
-        Optional<String> tag = HttpHeader.first(headers, ETAG);
+        Optional<String> tag = Optional.of(response.joinedHeader(ETAG)).filter(own -> !own.isEmpty());
         if (status == 304) {
             tag.ifPresent(own -> repeatCachedTag(own, response));
         }
-        if (forbidden || !isCompressible(status, headers, response.contentLength())) {
+        if (forbidden || !isCompressible(status, response)) {
             return null;
         }
-        addVary(value(headers, "Vary"), response);
+        addVary(response.joinedHeader("Vary"), response);
         if (status == 206 || status == 304) {
             return null;
         }
@@ -158,25 +158,27 @@ public final class CompressionStage {
      * Returns whether the content is worth compressing, regardless of what this client accepts. A 206 or 304 is judged
      * like the full response, because both need the same {@code Vary} header.
      */
-    private static boolean isCompressible(int status, List<HttpHeader> headers, long length) {
-        String coding = value(headers, "Content-Encoding");
+    private static boolean isCompressible(int status, ResponseStage.Response response) {
+        long length = response.contentLength();
+        String type = response.joinedHeader("Content-Type");
+        String coding = response.joinedHeader("Content-Encoding");
         return (status == 206 || status == 304 || length < 0 || length >= MIN_BYTES)
-                && HttpHeader.first(headers, "Content-Type")
-                        .map(CompressibleTypes::isCompressible)
-                        .orElse(status == 304)
+                && (type.isEmpty() ? status == 304 : CompressibleTypes.isCompressible(type.split(",", 2)[0]))
                 && (coding.isEmpty() || coding.equalsIgnoreCase("identity"))
-                && (status == 206 || value(headers, "Content-Range").isEmpty())
-                && !hasNoTransform(value(headers, "Cache-Control"));
+                && (status == 206 || response.joinedHeader("Content-Range").isEmpty())
+                && !hasNoTransform(response.joinedHeader("Cache-Control"));
     }
 
     private static void addVary(String present, ResponseStage.Response response) {
-        if (!lists(present, "*") && !lists(present, ACCEPT_ENCODING)) {
+        if (present.isEmpty()) {
+            response.edit(VARY);
+        } else if (!lists(present, "*") && !lists(present, ACCEPT_ENCODING)) {
             response.edit(HeaderEdit.set("Vary", joined(present, ACCEPT_ENCODING)));
         }
     }
 
     private static boolean hasNoTransform(String cacheControl) {
-        return lists(cacheControl, "no-transform");
+        return !cacheControl.isEmpty() && lists(cacheControl, "no-transform");
     }
 
     private static boolean lists(String list, String element) {
@@ -186,15 +188,6 @@ public final class CompressionStage {
             }
         }
         return false;
-    }
-
-    /** Returns all values of a header joined by commas, or an empty string if it is absent. */
-    private static String value(List<HttpHeader> headers, String name) {
-        String all = "";
-        for (HttpHeader header : headers) {
-            all = header.is(name) ? joined(all, header.value()) : all;
-        }
-        return all;
     }
 
     /**

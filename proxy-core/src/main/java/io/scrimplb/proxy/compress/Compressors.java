@@ -28,6 +28,9 @@ public final class Compressors {
     private final byte[] input = new byte[PIECE_BYTES];
     private final byte[] output = new byte[PIECE_BYTES];
 
+    private String lastAcceptEncoding = "";
+    private List<ContentCoding> lastAccepted = List.of();
+
     public Compressors(MemoryBudget memory) {
         this(
                 new CompressionBudget(() -> memory.share(Area.HEAP) / MEMORY_PART, System.nanoTime()),
@@ -45,6 +48,15 @@ public final class Compressors {
      */
     public static void loadLibraries() {
         var unused = ZstdEncoder.isAvailable();
+    }
+
+    /** See {@link ContentCoding#accepted}. Most browsers send the same header, so the last result is remembered. */
+    List<ContentCoding> accepted(String acceptEncoding) {
+        if (!acceptEncoding.equals(lastAcceptEncoding)) {
+            lastAccepted = List.copyOf(ContentCoding.accepted(acceptEncoding));
+            lastAcceptEncoding = acceptEncoding;
+        }
+        return lastAccepted;
     }
 
     /**

@@ -7,16 +7,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The codings that the proxy can produce (RFC 9110, 8.4.1). */
+@SuppressWarnings("ImmutableEnumChecker") // A HeaderEdit is immutable, although it has an array.
 enum ContentCoding {
     ZSTD("zstd", Footprint.ZSTD),
     GZIP("gzip", Footprint.GZIP);
 
     private final String token;
     private final int stateBytes;
+    private final HeaderEdit header;
 
     ContentCoding(String token, int stateBytes) {
         this.token = token;
         this.stateBytes = stateBytes;
+        this.header = HeaderEdit.set("Content-Encoding", token);
     }
 
     /** Returns the name of the coding in HTTP headers. */
@@ -25,7 +28,7 @@ enum ContentCoding {
     }
 
     HeaderEdit header() {
-        return HeaderEdit.set("Content-Encoding", token);
+        return header;
     }
 
     /** Returns the memory used by one compressor. */

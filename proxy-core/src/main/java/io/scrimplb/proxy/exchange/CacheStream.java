@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.scrimplb.proxy.cache.ApplicationCache;
 import io.scrimplb.proxy.cache.BodyCursor;
 import io.scrimplb.proxy.cache.Fill;
+import io.scrimplb.proxy.cache.ObjectStore;
 import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.cache.StoredResponse;
 import io.scrimplb.proxy.cache.Variants;
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Lets the cache act as the endpoint of an exchange. The request gets a stored response, reads one that is being fetched,
  * or starts a {@link CacheFetch} and becomes its leader.
  *
- * <p>Like {@link ResponderStream}, it works in separate event loop tasks, called turns, and never responds from inside a
- * call that the exchange makes.
+ * <p>Like {@link ResponderStream}, it works in separate event loop tasks, called turns. Only a hit that is sent in one
+ * piece is answered at once, because that is the common case and cannot wait for anything.
  */
 final class CacheStream implements CacheFetch.Leader {
     /** How long a request waits for a refresh before it takes the old copy. */
@@ -94,10 +95,8 @@ final class CacheStream implements CacheFetch.Leader {
             return null;
         }
         CacheStream stream = new CacheStream(exchanges, exchange, target);
-        boolean isHit =
-                stored != null && stored.lifetime().isFresh(stream.now()) && stream.choose(stored, CacheOutcome.HIT);
-        if (!isHit || request.hasConditions()) {
-            request.detach();
+        if (stored != null && stored.lifetime().isFresh(stream.now())) {
+            stream.choose(stored, CacheOutcome.HIT);
         }
         return stream;
     }
@@ -115,6 +114,11 @@ final class CacheStream implements CacheFetch.Leader {
     private void turn() {
         scheduled.set(false);
         resources.loop().tick();
+        respond();
+        resources.loop().memory().enforce();
+    }
+
+    private void respond() {
         try {
             advance();
         } catch (Throwable e) {
@@ -128,7 +132,6 @@ final class CacheStream implements CacheFetch.Leader {
             exchange.charge();
             exchange.flushResponse();
         }
-        resources.loop().memory().enforce();
     }
 
     private void advance() {
@@ -403,7 +406,12 @@ final class CacheStream implements CacheFetch.Leader {
 
     @Override
     public void send(OutgoingRequest unused) {
-        wake();
+        if (chosen != null && chosen.length() <= ObjectStore.SMALL_BYTES) {
+            respond();
+        } else {
+            request.detach();
+            wake();
+        }
     }
 
     /** While the request waits, the deadlines of the fetch apply instead of its own. */

@@ -342,8 +342,11 @@ public final class Exchange {
         EndpointStream cached =
                 facts.cache == null ? null : Objects.requireNonNull(pool.cache).intercept(this, head);
         if (cached != null) {
-            send(cached);
+            endpoint = cached;
+            request.markSent(now());
             charge();
+            // Like a reply of the proxy's own, this may end the exchange.
+            cached.send(request);
             return;
         }
         search.describe(head, proxies());

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.filter.ResponseStage.BodyTransformer;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderLines;
+import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -167,7 +168,7 @@ final class ResponsePipeline implements ResponseStage.Response {
     MessageBody head(ResponseHead head, MessageBody source, HeaderEdits responseEdits, boolean isHead) {
         runStages(
                 head.status,
-                head.lines.toList(line -> head.passes(line, null)),
+                new HeaderList(head.lines, line -> head.passes(line, null)),
                 head.lines.contentLength,
                 responseEdits);
         if (copy != null) {
@@ -332,6 +333,13 @@ final class ResponsePipeline implements ResponseStage.Response {
         return edits().applyTo(headers, RESERVED::contains);
     }
 
+    /** Decodes the other headers only if an edit concerns this one. */
+    @Override
+    public String joinedHeader(String name) {
+        List<HttpHeader> source = edits().changes(name) ? headers() : headers;
+        return Objects.requireNonNullElse(HeaderList.joined(source, name), "");
+    }
+
     @Override
     public long contentLength() {
         return contentLength;
@@ -361,7 +369,10 @@ final class ResponsePipeline implements ResponseStage.Response {
 
     private void markBodyChanged() {
         STALE.forEach(this::edit);
-        header("ETag").filter(tag -> !tag.startsWith("W/")).ifPresent(tag -> edit(HeaderEdit.set("ETag", "W/" + tag)));
+        String tag = joinedHeader("ETag");
+        if (!tag.isEmpty() && !tag.startsWith("W/")) {
+            edit(HeaderEdit.set("ETag", "W/" + header("ETag").orElseThrow()));
+        }
     }
 
     private HeaderEdits edits() {

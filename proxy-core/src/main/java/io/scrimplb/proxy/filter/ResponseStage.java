@@ -1,10 +1,12 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -40,6 +42,11 @@ public interface ResponseStage {
         /** Returns the first value of a header in {@link #headers}. The name is case-insensitive. */
         default Optional<String> header(String name) {
             return HttpHeader.first(headers(), name);
+        }
+
+        /** Returns all values of a header in {@link #headers}, joined by commas, or an empty string if it is absent. */
+        default String joinedHeader(String name) {
+            return Objects.requireNonNullElse(HeaderList.joined(headers(), name), "");
         }
 
         /** Returns the body size in bytes, or -1 if it is unknown, for example after {@link #transformBody}. */

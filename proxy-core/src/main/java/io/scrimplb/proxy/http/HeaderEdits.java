@@ -162,6 +162,16 @@ public final class HeaderEdits {
                 .anyMatch(new String(b, start, end - start, StandardCharsets.ISO_8859_1)::startsWith);
     }
 
+    /** Returns whether any edit concerns a header. The name is case-insensitive. */
+    public boolean changes(String name) {
+        for (int i = 0; i < count; i++) {
+            if (edits[i].name().equalsIgnoreCase(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     public int count() {
         return count;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.cache.policy;
 
+import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.HttpDate;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.telemetry.CacheOutcome;
@@ -8,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -250,10 +252,7 @@ public final class StoragePolicy {
     }
 
     private String joined(String name) {
-        return headers.stream()
-                .filter(header -> header.is(name))
-                .map(HttpHeader::value)
-                .collect(Collectors.joining(", "));
+        return Objects.requireNonNullElse(HeaderList.joined(headers, name), "");
     }
 
     private static String lowerCaseName(HttpHeader header) {

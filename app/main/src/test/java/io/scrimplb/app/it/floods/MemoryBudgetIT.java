@@ -1,9 +1,9 @@
 package io.scrimplb.app.it.floods;
 
-import static org.awaitility.Awaitility.await;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -63,10 +63,10 @@ class MemoryBudgetIT {
     private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final String EXHAUSTED = "the memory for connections is exhausted";
     private static final int LEAST_REQUESTS = 20;
-private static final String PICTURE = "p".repeat(500_000);
+    private static final String PICTURE = "p".repeat(500_000);
 
-/** Together, they are larger than the whole heap. */
-private static final int PICTURES = 200;
+    /** Together, they are larger than the whole heap. */
+    private static final int PICTURES = 200;
 
     /** One address would be stopped by limits.connections-per-client. */
     private static final int ADDRESSES = 3;
@@ -80,7 +80,7 @@ private static final int PICTURES = 200;
     private final TestCertificateAuthority authority = TestCertificateAuthority.root("floods");
     private final SSLContext trust = Trust.in(authority);
     private final Deque<Socket> open = new ArrayDeque<>();
-private boolean isCaching;
+    private boolean isCaching;
 
     @ParameterizedTest
     @EnumSource
@@ -102,14 +102,14 @@ private boolean isCaching;
     }
 
     /** The cache is filled again before each flood, and has to give way to its connections. */
-@Test
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
-void theShippedSettingsWithstandTheFloodsWithAFullCache() throws Exception {
-isCaching = true;
-withstand(MemoryMode.SHIPPED, Flood.values()).process().awaitLog(EXHAUSTED);
-}
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void theShippedSettingsWithstandTheFloodsWithAFullCache() throws Exception {
+        isCaching = true;
+        withstand(MemoryMode.SHIPPED, Flood.values()).process().awaitLog(EXHAUSTED);
+    }
 
-/** The pages are generated after a timeout, so no read gives the load balancer a reason to check its budget. */
+    /** The pages are generated after a timeout, so no read gives the load balancer a reason to check its budget. */
     @Test
     void errorPagesThatNobodyReadsStayWithinTheBudget() throws Exception {
         ServerSocket silent = rig.closing(new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress()));
@@ -156,37 +156,37 @@ withstand(MemoryMode.SHIPPED, Flood.values()).process().awaitLog(EXHAUSTED);
         for (Flood flood : floods) {
             closeAllBut(0);
             if (isCaching) {
-fillCache(web);
-stallOnEveryPicture(web);
-}
-assertServedDuring(flood, mode, balancer, ports);
-}
-return balancer;
-}
+                fillCache(web);
+                stallOnEveryPicture(web);
+            }
+            assertServedDuring(flood, mode, balancer, ports);
+        }
+        return balancer;
+    }
 
-/** Also shows that the cache gets its memory back after a flood. */
-private static void fillCache(int web) {
-await().untilAsserted(() -> {
-int hits = 0;
-for (int request = 0; request < 2 * PICTURES; request++) {
-var response = HttpClientConnection.get(web, "a", "/picture/" + request % PICTURES);
-assertThat(response.body()).hasSameSizeAs(PICTURE);
-hits += response.headers().get("cache-status").contains("hit") ? 1 : 0;
-}
-Figures.tell("hits among " + 2 * PICTURES + " requests for pictures", "" + hits);
-assertThat(hits).isGreaterThan(PICTURES / 10);
-});
-}
+    /** Also shows that the cache gets its memory back after a flood. */
+    private static void fillCache(int web) {
+        await().untilAsserted(() -> {
+            int hits = 0;
+            for (int request = 0; request < 2 * PICTURES; request++) {
+                var response = HttpClientConnection.get(web, "a", "/picture/" + request % PICTURES);
+                assertThat(response.body()).hasSameSizeAs(PICTURE);
+                hits += response.headers().get("cache-status").contains("hit") ? 1 : 0;
+            }
+            Figures.tell("hits among " + 2 * PICTURES + " requests for pictures", "" + hits);
+            assertThat(hits).isGreaterThan(PICTURES / 10);
+        });
+    }
 
-/** These clients read nothing, so they hold their pictures even after the cache has evicted them. */
-private void stallOnEveryPicture(int web) throws IOException {
-for (int picture = 0; picture < PICTURES; picture++) {
-Socket socket = new Socket(InetAddress.getLoopbackAddress(), web, InetAddress.getByName("127.0.0.9"), 0);
-open.add(socket);
-socket.getOutputStream().write(Flood.prefaceWithWindow(0));
-socket.getOutputStream().write(Flood.requests(0, 1, "/picture/" + picture));
-}
-}
+    /** These clients read nothing, so they hold their pictures even after the cache has evicted them. */
+    private void stallOnEveryPicture(int web) throws IOException {
+        for (int picture = 0; picture < PICTURES; picture++) {
+            Socket socket = new Socket(InetAddress.getLoopbackAddress(), web, InetAddress.getByName("127.0.0.9"), 0);
+            open.add(socket);
+            socket.getOutputStream().write(Flood.prefaceWithWindow(0));
+            socket.getOutputStream().write(Flood.requests(0, 1, "/picture/" + picture));
+        }
+    }
 
     private void assertServedDuring(
             Flood flood, MemoryMode mode, Site.Balancer balancer, Map<Flood.Port, Integer> ports) throws Exception {
@@ -297,10 +297,16 @@ socket.getOutputStream().write(Flood.requests(0, 1, "/picture/" + picture));
                             ArrayNode backends = settings.putArray("static-backends");
                             ports.forEach((kind, port) -> backends.addObject()
                                     .put("name", "at-" + port)
-                                    .put("protocol", kind == Flood.Port.TCP ? "tcp" : "http") .put("listen-port", port) .putArray("address") .add("127.0.0.1:" + origin.getPort()));
-if (isCaching) {
-backends.valueStream().filter(backend -> backend.get("protocol").asText().equals("http")).forEach(backend -> ((ObjectNode) backend).put("cache", "1h"));
-}
+                                    .put("protocol", kind == Flood.Port.TCP ? "tcp" : "http")
+                                    .put("listen-port", port)
+                                    .putArray("address")
+                                    .add("127.0.0.1:" + origin.getPort()));
+                            if (isCaching) {
+                                backends.valueStream()
+                                        .filter(backend ->
+                                                backend.get("protocol").asText().equals("http"))
+                                        .forEach(backend -> ((ObjectNode) backend).put("cache", "1h"));
+                            }
                         },
                         Rig.operatorsJvm(mode.prepare(rig)));
     }
@@ -312,7 +318,8 @@ backends.valueStream().filter(backend -> backend.get("protocol").asText().equals
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf in) {
             if (in.readableBytes() > 4 && in.toString(0, 4, US_ASCII).equals("GET ")) {
                 String body = in.toString(US_ASCII).startsWith("GET /picture/") ? PICTURE : "served";
-ctx.writeAndFlush(Unpooled.copiedBuffer("HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n" + body, US_ASCII));
+                ctx.writeAndFlush(Unpooled.copiedBuffer(
+                        "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n" + body, US_ASCII));
             }
         }
 
