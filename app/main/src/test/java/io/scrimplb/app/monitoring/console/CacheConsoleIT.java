@@ -116,6 +116,8 @@ class CacheConsoleIT {
         assertThat(browser.text("#cache"))
                 .containsPattern("Hits\\s+[1-9]\\d?.%")
                 .containsPattern("Objects\\s+1");
+        browser.awaitText("h1", "blog.test");
+        browser.run("document.querySelector('#cache').scrollIntoView({block: 'center'})");
         assertUsableOnAPhone("cache-phone");
 
         browser.tabTo("Purge");

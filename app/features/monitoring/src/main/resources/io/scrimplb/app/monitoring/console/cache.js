@@ -39,8 +39,9 @@ export function CacheCard({ name }) {
   const link = ({ outcome, description }) => html`
     <a href=${withQuery('#/requests', { application: name, cache: outcome })}>${capital(description)}</a>`;
   const table = html`
+    <h3>Why responses were not stored</h3>
     <${Table} rows=${reasons} rowKey=${one => one.outcome} columns=${[
-      ['Why responses were not stored', link],
+      ['Reason', link],
       ['Requests', one => count(one.requests), 'number'],
     ]} />`;
   const missing = html`<p class="failure" role="status">The cache of ${list(unanswered)} is missing: no answer.</p>`;
