@@ -12,6 +12,7 @@ import io.scrimplb.app.it.rig.HttpClientConnection;
 import io.scrimplb.app.it.rig.Load;
 import io.scrimplb.app.it.rig.Ports;
 import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.Scrimp;
 import io.scrimplb.app.it.rig.Site;
 import io.scrimplb.app.it.rig.TestEndpoint;
 import io.scrimplb.app.it.rig.Waiting;
@@ -158,6 +159,48 @@ class TreeIT {
         assertThat(refusal.statusCode()).isEqualTo(409);
         assertThat(refusal.body()).contains("cached is served through ", "run 'scrimp cache purge cached' there");
         admin(leaf, "POST", "cache/cached/purge", "");
+    }
+
+    @Test
+    void onlyTheLeafCachesAndItsLastCopiesReachTheTop() throws Exception {
+        Level top = start("top", null, config -> settings(config).put("cache", "1h"));
+        start("leaf", "top", config -> config.put("cluster-secret", leafSecret));
+        TestEndpoint blog = rig.closing(TestEndpoint.named("blog"));
+        TestEndpoint shop = rig.closing(TestEndpoint.named("shop"));
+        Path file = new Site(rig, directory.resolve("leaf")).backendFile(config -> {
+            config.put("cluster-name", "leaf").put("cluster-secret", leafSecret).put("tunnel", "on");
+            var applications = config.putArray("applications");
+            applications
+                    .addObject()
+                    .put("name", "blog")
+                    .put("port", blog.port())
+                    .put("domains", "blog.test")
+                    .put("cache", "1h");
+            applications
+                    .addObject()
+                    .put("name", "shop")
+                    .put("port", shop.port())
+                    .put("domains", "shop.test");
+        });
+        Scrimp backend = rig.scrimp("backend", "-c", file.toString()).start();
+        Waiting.routed(top.port(), "blog.test", "blog");
+        Waiting.routed(top.port(), "shop.test", "shop");
+        assertThat(request(top.address(), "GET", "shop.test", "").headers()).doesNotContainKey("cache-status");
+
+        backend.kill();
+        Waiting.until("the top has noticed", () -> top.admin().endpoints("shop").isEmpty());
+        Waiting.until(
+                "the top says that it is down",
+                () -> top.admin()
+                        .status()
+                        .path("problems")
+                        .valueStream()
+                        .map(Object::toString)
+                        .anyMatch(problem -> problem.contains("application-down") && problem.contains("blog")));
+
+        HttpClientConnection.Reply copy = request(top.address(), "GET", "blog.test", "");
+        assertThat(copy.body()).isEqualTo("blog");
+        assertThat(copy.headers().get("cache-status")).containsOnlyOnce("hit");
     }
 
     private void oneClientAndOneRequest(Level top, Level leaf) throws Exception {

@@ -188,13 +188,18 @@ record Candidate(
         if (application().isStopped()) {
             return source().presence() == Source.Presence.LOST || isRemembered();
         }
-        if (isChild() && application().endpointName().equals(Branch.DOWN)) {
+        if (isDownAtChild()) {
             return true;
         }
         if (source().isAbsent()) {
             return endpoints.isEmpty();
         }
         return (application().isContainer() || isChild()) && !answers();
+    }
+
+    /** Returns whether a child load balancer has no endpoint for the application, but at most its last copies. */
+    boolean isDownAtChild() {
+        return isChild() && application().endpointName().equals(Branch.DOWN);
     }
 
     /** See {@link Source.Presence#REMEMBERED}. */

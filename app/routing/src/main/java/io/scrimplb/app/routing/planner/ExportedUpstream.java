@@ -45,12 +45,16 @@ public record ExportedUpstream(
         return upstream.name();
     }
 
-    /** Returns whether the application has no endpoint, so that only the cache of this load balancer can answer. */
+    /** Returns whether the application is down, so that only the cache of this load balancer or of a child can answer. */
     public boolean hasOnlyLastCopies() {
-        return hasOnlyLastCopies(upstream);
+        return hasOnlyOwnLastCopies(upstream)
+                || (!upstream.endpoints().isEmpty()
+                        && upstream.endpoints().stream()
+                                .allMatch(endpoint -> endpoint.child().isPresent()
+                                        && endpoint.name().equals(Branch.DOWN)));
     }
 
-    static boolean hasOnlyLastCopies(UpstreamSpec upstream) {
+    static boolean hasOnlyOwnLastCopies(UpstreamSpec upstream) {
         return upstream.endpoints().isEmpty()
                 && CacheSpec.isOn(upstream.filters())
                 && upstream.filters().stream().noneMatch(RespondSpec.class::isInstance);

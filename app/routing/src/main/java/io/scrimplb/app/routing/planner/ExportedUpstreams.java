@@ -53,7 +53,7 @@ final class ExportedUpstreams {
                 new Origin(Origin.Kind.CONFIGURATION, "tree", time).withEndings(guards.endingsFor(first, time)),
                 accessHash(first),
                 new Branch.Access(first.restrictions(policy), application.isPublic()),
-                ExportedUpstream.hasOnlyLastCopies(upstream)
+                ExportedUpstream.hasOnlyOwnLastCopies(upstream)
                         ? List.of(version(List.of(first)))
                         : versions(application));
     }

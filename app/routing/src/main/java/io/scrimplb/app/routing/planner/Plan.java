@@ -454,7 +454,7 @@ public final class Plan {
             // Behind a redirect, a server gets no requests, so its state says nothing about the application.
             if (member.onlyResponds() || application.first().alwaysResponds()) {
                 endpoints.add(describe(member, null));
-            } else {
+            } else if (!member.isDownAtChild()) {
                 member.endpoints().forEach(address -> endpoints.add(describe(member, address)));
             }
         }

@@ -375,6 +375,8 @@ final class RegistryCacheTest {
         Application down = file("blog", "blog.test/", OPEN, 1).at(3000, NamedEndpoint.of(Branch.DOWN, null));
         cluster.backend("child", ofChild(down, Branch.State.DOUBTED));
         assertThat(cluster.membersAt("blog.test")).containsExactly("child?");
+        assertThat(cluster.registry.status().applications().get(0).endpoints()).isEmpty();
+        assertThat(cluster.registry.plan().served().get(0).hasOnlyLastCopies()).isTrue();
 
         cluster.backend("other", ofChild(file("news", "blog.test/", OPEN, 1), Branch.State.FIT));
 

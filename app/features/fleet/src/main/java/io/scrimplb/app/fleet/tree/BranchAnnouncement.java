@@ -149,7 +149,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                     problems.add(FleetProblem.PARENT_PORTS_EXHAUSTED.of(
                             arg("application", application.name()), arg("limit", ParentPorts.MAX_PORTS)));
                 } else if (routes.isPresent() && application.hasOnlyLastCopies()) {
-                    applications.add(withLastCopies(application, version, routes.get(), port, path));
+                    applications.add(withLastCopies(application, version, routes.get(), port, path, content));
                 } else if (routes.isPresent()) {
                     branch(application, version, path, unfit)
                             .ifPresent(branch -> applications.add(
@@ -185,9 +185,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             ExportedUpstream.Version version,
             Routes routes,
             int port,
-            List<String> path) {
+            List<String> path,
+            ApplicationOptions.@Nullable Content content) {
         var branch = application.toBranch(path, 1, RESPONDER_WEIGHT, Branch.State.DOUBTED);
-        return announced(application, version, routes, port, branch, content(application, null))
+        return announced(application, version, routes, port, branch, content)
                 .at(port, NamedEndpoint.of(Branch.DOWN, null));
     }
 
