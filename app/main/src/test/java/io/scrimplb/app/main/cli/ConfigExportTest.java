@@ -163,10 +163,10 @@ class ConfigExportTest {
     @Test
     @Tag(Part.SLOW)
     void theSameSettingsGiveTheSameBytesHoweverTheyWereWritten() throws Exception {
-        sites.call("PUT", "config/applications/wiki", "{'queue-size': 7, 'compress': true}");
+        sites.call("PUT", "config/applications/wiki", "{'queue-size': 7, 'cache': '5s', 'compress': true}");
         String exported = export();
 
-        sites.call("PUT", "config/applications/wiki", "{'compress': true, 'queue-size': '7'}");
+        sites.call("PUT", "config/applications/wiki", "{'compress': true, 'queue-size': '7', 'cache': '5s'}");
         sites.call("PUT", "config/applications/gone", "{}");
         balancer.command("ban", "203.0.113.7", "--for", "1h");
         balancer.stop();
@@ -175,6 +175,7 @@ class ConfigExportTest {
         assertThat(export()).isEqualTo(exported).contains("""
                 applications:
                   wiki:
+                    cache: 5s
                     compress: true
                     queue-size: 7
                 """);
