@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.cache;
 
 import io.scrimplb.proxy.cache.policy.CacheRequest;
-import io.scrimplb.proxy.telemetry.CacheOutcome;
+import io.scrimplb.proxy.cache.policy.StoragePolicy;
 import io.scrimplb.proxy.telemetry.CacheUsage;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -88,7 +88,7 @@ public final class ApplicationCache {
 
     /** Ends a fill by storing its response, unless its URL has been dropped meanwhile. */
     public void put(Fill fill, StoredResponse response) {
-        end(fill, known -> known.with(response, (long) BODIES_PER_URL * store.maxBodyBytes()));
+        end(fill, known -> known.with(response, fill.request(), (long) BODIES_PER_URL * store.maxBodyBytes()));
     }
 
     /** Creates the body for the response of a fill. */
@@ -97,8 +97,8 @@ public final class ApplicationCache {
     }
 
     /** Ends a fill whose response cannot be stored; see {@link Variants#withPass}. */
-    public void pass(Fill fill, CacheOutcome reason, boolean outdates) {
-        end(fill, known -> known.withPass(fill.request(), reason, outdates));
+    public void pass(Fill fill, StoragePolicy.Pass pass) {
+        end(fill, known -> known.withPass(fill.request(), pass));
     }
 
     private synchronized void end(Fill fill, UnaryOperator<Variants> change) {
@@ -109,10 +109,14 @@ public final class ApplicationCache {
         }
     }
 
-    /** Drops the responses for a URL, including those that are being fetched (RFC 9111, 4.4). */
-    public synchronized void invalidate(String url) {
+    /**
+     * Ends the reuse of the responses for a URL, including those that are being fetched (RFC 9111, 4.4).
+     *
+     * @param keepsLastCopy whether they may still be served in an outage
+     */
+    public synchronized void invalidate(String url, boolean keepsLastCopy) {
         fills.remove(url);
-        store.update(key(url), value -> null);
+        store.update(key(url), value -> keepsLastCopy && value instanceof Variants known ? known.invalidated() : null);
     }
 
     /** Drops all responses, including those that are being fetched. */

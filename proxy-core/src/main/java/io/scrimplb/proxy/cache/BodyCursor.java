@@ -34,7 +34,7 @@ public final class BodyCursor {
     }
 
     /** Returns the number of bytes that have been read. May be called from any thread. */
-    long position() {
+    public long position() {
         return position;
     }
 

@@ -8,15 +8,15 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when an application's cached responses are dropped: when its definition changes, when a new instance appears, and
- * when an instance leaves that a newer one has replaced. They are kept when the instances merely go away. Immutable.
+ * Decides when an application's cached responses are dropped: when its definition or the set of its instances
+ * changes. They are kept when the last instance goes away. Immutable.
  */
 public final class Deployment {
     /** What tells one running copy of the application from the next. */
@@ -26,24 +26,29 @@ public final class Deployment {
             String name,
             String version,
             Optional<LocalContent> content,
-            String instance) {}
+            String instance) {
+        static Instance of(EndpointSpec endpoint) {
+            return new Instance(
+                    endpoint.member(),
+                    endpoint.address(),
+                    endpoint.name(),
+                    endpoint.version(),
+                    endpoint.content(),
+                    endpoint.instance());
+        }
+    }
 
     private final ApplicationCache cache;
     private final List<Object> definition;
 
-    /** The order in which the present instances have appeared. Those of one spec have the same number. */
-    private final Map<Instance, Long> arrivals;
-
+    private final Set<Instance> instances;
     private final @Nullable Balancer balancer;
 
     private Deployment(
-            ApplicationCache cache,
-            List<Object> definition,
-            Map<Instance, Long> arrivals,
-            @Nullable Balancer balancer) {
+            ApplicationCache cache, List<Object> definition, Set<Instance> instances, @Nullable Balancer balancer) {
         this.cache = cache;
         this.definition = definition;
-        this.arrivals = arrivals;
+        this.instances = instances;
         this.balancer = balancer;
     }
 
@@ -60,34 +65,16 @@ public final class Deployment {
                         .anyMatch(endpoint -> endpoint.child().isPresent())) {
             return null;
         }
-        Map<Instance, Long> known = before == null ? Map.of() : before.arrivals;
-        long next = newest(known) + 1;
-        Map<Instance, Long> arrivals = new HashMap<>();
-        for (EndpointSpec endpoint : spec.endpoints()) {
-            if (!endpoint.name().equals(EndpointSpec.STOPPED)) {
-                var instance = new Instance(
-                        endpoint.member(),
-                        endpoint.address(),
-                        endpoint.name(),
-                        endpoint.version(),
-                        endpoint.content(),
-                        endpoint.instance());
-                arrivals.put(instance, known.getOrDefault(instance, next));
-            }
-        }
-        long newest = newest(arrivals);
-        boolean isReplaced = known.entrySet().stream()
-                .anyMatch(old -> !arrivals.containsKey(old.getKey()) && old.getValue() < newest);
+        Set<Instance> instances = spec.endpoints().stream()
+                .filter(endpoint -> !endpoint.name().equals(EndpointSpec.STOPPED))
+                .map(Instance::of)
+                .collect(Collectors.toSet());
         List<Object> definition = definition(spec);
-        if (before == null || newest == next || isReplaced || !definition.equals(before.definition)) {
-            return new Deployment(
-                    new ApplicationCache(store), definition, arrivals, arrivals.isEmpty() ? null : balancer);
+        boolean isAway = instances.isEmpty();
+        if (before != null && definition.equals(before.definition) && (isAway || instances.equals(before.instances))) {
+            return new Deployment(before.cache, definition, instances, isAway ? before.balancer : balancer);
         }
-        return new Deployment(before.cache, definition, arrivals, arrivals.isEmpty() ? before.balancer : balancer);
-    }
-
-    private static long newest(Map<Instance, Long> arrivals) {
-        return arrivals.values().stream().max(Long::compare).orElse(0L);
+        return new Deployment(new ApplicationCache(store), definition, instances, isAway ? null : balancer);
     }
 
     /** The addresses in an external list change by themselves, and are checked before the cache anyway. */

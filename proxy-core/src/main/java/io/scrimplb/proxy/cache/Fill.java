@@ -5,7 +5,6 @@ import io.scrimplb.proxy.cache.policy.CacheRequest;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +75,7 @@ public final class Fill {
     private final @Nullable String object;
 
     private volatile @Nullable StoredResponse response;
+    private volatile @Nullable StoredBody storedBody;
     private volatile boolean complete;
     private volatile boolean failed;
     private volatile @Nullable Runnable resume;
@@ -110,7 +110,10 @@ public final class Fill {
         return beganNanos;
     }
 
-    /** Returns whether a new request for an object should read this fill. A response that never ends takes none for ever. */
+    /**
+     * Returns whether a new request for an object should read this fill. A body of unknown length may be an endless stream, so it
+     * takes new readers only while it is fresh.
+     */
     boolean fetches(String wanted, long nowNanos) {
         StoredResponse known = response;
         return wanted.equals(object) && (known == null || known.lifetime().isFresh(nowNanos) || known.length() >= 0);
@@ -148,7 +151,7 @@ public final class Fill {
     /** Publishes the head. Returns false, and changes nothing, if there is no memory for a body of the stated length. */
     public synchronized boolean begin(StoredResponse head) {
         if (!head.isComplete() && head.length() > 0) {
-            if (head.length() > store.maxBodyBytes() || !store.reserve(head.length())) {
+            if (head.length() > store.maxBodyBytes() || !store.reserve(head.length(), head.length())) {
                 return false;
             }
             reservedBytes = head.length();
@@ -173,24 +176,14 @@ public final class Fill {
         }
     }
 
-    /**
-     * Copies the last part of a body of known length.
-     *
-     * @param whenWhole gets the whole body before any reader sees that part
-     */
-    public void appendLast(ByteBuf part, Consumer<byte[]> whenWhole) {
-        BodyCursor.Block only;
-        synchronized (this) {
-            only = last;
-            length += part.readableBytes();
-        }
-        part.readBytes(only.bytes, only.length, part.readableBytes());
-        whenWhole.accept(only.bytes);
-        only.length = only.bytes.length;
+    /** Copies the last part of a body of known length, and returns the whole body. Readers get it with {@link #complete}. */
+    public synchronized byte[] appendLast(ByteBuf part) {
+        part.readBytes(last.bytes, last.length, part.readableBytes());
+        return last.bytes;
     }
 
     private void reserveBlock() {
-        if (first != null && length < store.maxBodyBytes() && store.reserve(BLOCK_BYTES)) {
+        if (first != null && length < store.maxBodyBytes() && store.reserve(BLOCK_BYTES, length)) {
             reservedBytes += BLOCK_BYTES;
         } else {
             first = null;
@@ -250,8 +243,18 @@ public final class Fill {
         return all.array();
     }
 
-    /** Ends the fill with a complete body. */
-    public synchronized void complete() {
+    /** Returns the stored body once the fill is complete, unless it has overflowed. Readers should then leave, and read that. */
+    public @Nullable StoredBody storedBody() {
+        return storedBody;
+    }
+
+    /**
+     * Ends the fill with a complete body.
+     *
+     * @param stored the body as it was stored, or null if it has overflowed
+     */
+    public synchronized void complete(@Nullable StoredBody stored) {
+        storedBody = stored;
         complete = true;
         releaseIfUnused();
         wakeReaders();

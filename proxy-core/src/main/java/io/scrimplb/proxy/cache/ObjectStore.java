@@ -7,6 +7,7 @@ import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * loaded only when the first object arrives. Thread-safe.
  */
 public final class ObjectStore {
-    /** A body up to this size is handed to a client in one piece, so it needs no {@linkplain #pin pin}. */
+    /** A body up to this size is handed to a client in one piece, so a slow client cannot hold it. */
     public static final int SMALL_BYTES = 16 * 1024;
 
     /** An object may take this part of the heap budget, which is 2 to 3 MB with {@code limits.memory: 192m}. */
@@ -27,8 +28,14 @@ public final class ObjectStore {
     /** Limits the time for which an event loop copies or compresses one object. */
     private static final int MAX_OBJECT_BYTES = 8 << 20;
 
-    /** The bodies that are being fetched or sent may take this part of the heap budget. */
-    private static final int IN_TRANSIT_PART = 4;
+    /** The bodies that are being fetched may take this part of the heap budget. */
+    private static final int FETCHED_PART = 4;
+
+    /** No body above {@link #MEDIUM_BYTES} is added while readers hold more than this part of the heap budget. */
+    private static final int PINNED_PART = 3;
+
+    /** Most pages are smaller, and the kernel soon takes all of such a body even from a slow client. */
+    private static final int MEDIUM_BYTES = 256 * 1024;
 
     /** The capacity follows the connections' memory in steps of this part of the heap budget. */
     private static final int STEP_PART = 64;
@@ -43,6 +50,8 @@ public final class ObjectStore {
 
         /** Returns for how much longer the object is worth keeping. */
         long keptNanos(long nowNanos);
+
+        boolean holds(StoredBody body);
     }
 
     /**
@@ -64,11 +73,12 @@ public final class ObjectStore {
 
     private final MemoryBudget budget;
     private final LongSupplier clock;
+    private final AtomicLong pinnedBytes = new AtomicLong();
     private volatile @Nullable Cache<Key, Value> objects;
     private volatile long capacityBytes;
 
     /** Guarded by this. */
-    private long inTransitBytes;
+    private long fetchedBytes;
 
     /** @param clock a time source such as {@link System#nanoTime()} */
     public ObjectStore(MemoryBudget budget, LongSupplier clock) {
@@ -143,7 +153,7 @@ public final class ObjectStore {
 
     /** Creates a body for an object. When a compressed copy is added, the object is weighed again. */
     public StoredBody newBody(Key key, byte[] bytes) {
-        return new StoredBody(new CompressedCopies(bytes, () -> update(key, value -> value)));
+        return new StoredBody(new CompressedCopies(bytes, () -> update(key, value -> value)), new Place(key));
     }
 
     /** Removes the objects of all owners that match. This visits every object. */
@@ -161,49 +171,48 @@ public final class ObjectStore {
         }
     }
 
-    /** Takes memory for a body that is being fetched or sent. Returns false if too much is in transit already. */
-    public synchronized boolean reserve(long bytes) {
-        if (inTransitBytes + bytes > budget.sharedHeapLimit() / IN_TRANSIT_PART) {
+    /**
+     * Takes memory for a body that is being fetched. Returns false if too much is being fetched. A large body is also refused
+     * while slow clients hold many others, because it could push those out without freeing them.
+     *
+     * @param bodyBytes the size of the body so far, including {@code bytes}
+     */
+    public synchronized boolean reserve(long bytes, long bodyBytes) {
+        long limit = budget.sharedHeapLimit();
+        if (fetchedBytes + bytes > limit / FETCHED_PART
+                || (bodyBytes > MEDIUM_BYTES && pinnedBytes.get() > limit / PINNED_PART)) {
             return false;
         }
-        addInTransit(bytes);
+        addFetched(bytes);
         return true;
     }
 
     public synchronized void release(long bytes) {
-        addInTransit(-bytes);
+        addFetched(-bytes);
     }
 
-    private void addInTransit(long bytes) {
-        inTransitBytes += bytes;
-        budget.reserveForCache(inTransitBytes);
+    private void addFetched(long bytes) {
+        fetchedBytes += bytes;
+        budget.reserveForCache(fetchedBytes);
     }
 
-    /**
-     * Accounts for a body that a slow client may hold beyond its eviction. All readers of a body share one reservation.
-     *
-     * @return false if there is no memory for it. The caller must then do without the body
-     */
-    public boolean pin(StoredBody body) {
-        if (body.length() <= SMALL_BYTES) {
-            return true;
+    /** The place of a body in this store. */
+    private final class Place implements StoredBody.Home {
+        private final Key key;
+
+        Place(Key key) {
+            this.key = key;
         }
-        synchronized (this) {
-            if (body.pins == 0 && !reserve(body.length())) {
-                return false;
-            }
-            body.pins++;
-            return true;
-        }
-    }
 
-    public void unpin(StoredBody body) {
-        if (body.length() > SMALL_BYTES) {
-            synchronized (this) {
-                if (--body.pins == 0) {
-                    release(body.length());
-                }
-            }
+        @Override
+        public boolean holds(StoredBody body) {
+            Value value = objects().policy().getIfPresentQuietly(key);
+            return value != null && value.holds(body);
+        }
+
+        @Override
+        public void addPinned(long bytes) {
+            pinnedBytes.addAndGet(bytes);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.cache;
 
 import io.scrimplb.proxy.cache.policy.CacheRequest;
+import io.scrimplb.proxy.cache.policy.StoragePolicy;
 import io.scrimplb.proxy.cache.policy.StoredHead;
 import io.scrimplb.proxy.telemetry.CacheOutcome;
 import java.util.ArrayList;
@@ -39,6 +40,15 @@ public record Variants(
         return null;
     }
 
+    /** Returns the newest response that the request may get while the application does not answer. */
+    public @Nullable StoredResponse findLastCopy(CacheRequest request, long nowNanos) {
+        return responses.stream()
+                .filter(response -> response.head().audience().includes(request)
+                        && response.lifetime().coversOutage(nowNanos))
+                .findFirst()
+                .orElse(null);
+    }
+
     /** Returns why the last similar request could not store its response, or null if nothing speaks against it. */
     public @Nullable CacheOutcome lastPass(CacheRequest request) {
         return request.isPersonal() ? personalPass : anonymousPass;
@@ -51,12 +61,17 @@ public record Variants(
                 : responses.get(0).head().audience().vary();
     }
 
-    /** @param maxBytes the size beyond which older responses make room */
-    Variants with(StoredResponse added, long maxBytes) {
+    /**
+     * Adds a response. What a personal request has fetched is never served stale, so it does not replace a last copy.
+     *
+     * @param maxBytes the size beyond which older responses make room
+     */
+    Variants with(StoredResponse added, CacheRequest fetchedBy, long maxBytes) {
         StoredHead.Audience audience = added.head().audience();
         List<StoredResponse> kept = new ArrayList<>(List.of(added));
         responses.stream()
-                .filter(old -> !hasSameKey(old.head().audience(), audience))
+                .filter(old -> !hasSameKey(old.head().audience(), audience)
+                        || (fetchedBy.isPersonal() && old.lifetime().mayBeStale()))
                 .forEach(kept::add);
         while (kept.size() > MAX_RESPONSES || (kept.size() > 1 && bytes(kept) > maxBytes)) {
             kept.remove(leastUseful(kept));
@@ -69,10 +84,10 @@ public record Variants(
                 && (!old.vary().equals(added.vary()) || old.variant().equals(added.variant()));
     }
 
-    /** A stranger can make up any number of selectors, but none that is shorter than an ordinary visitor's. */
+    /** A stranger can make up any number of selectors, but none that is shorter than an ordinary visitor's. The newest response stays. */
     private static int leastUseful(List<StoredResponse> newestFirst) {
-        int worst = 0;
-        for (int i = 1; i < newestFirst.size(); i++) {
+        int worst = 1;
+        for (int i = 2; i < newestFirst.size(); i++) {
             if (selectorLength(newestFirst.get(i)) >= selectorLength(newestFirst.get(worst))) {
                 worst = i;
             }
@@ -84,20 +99,32 @@ public record Variants(
         return response.head().audience().selector().length();
     }
 
-    /**
-     * Records that a request's response was not stored.
-     *
-     * @param outdates whether that response takes the place of the one that the request has found
-     */
-    Variants withPass(CacheRequest request, CacheOutcome reason, boolean outdates) {
+    /** Records that a request's response was not stored. */
+    Variants withPass(CacheRequest request, StoragePolicy.Pass pass) {
+        CacheOutcome reason = pass.reason();
         List<StoredResponse> kept = responses.stream()
-                .filter(old -> !(outdates
+                .filter(old -> !(pass.outdates()
                         && old.head().audience().includes(request)
                         && old.head().audience().hasKeyOf(request)))
                 .toList();
         return request.isPersonal()
                 ? new Variants(kept, anonymousPass, reason)
                 : new Variants(kept, reason, personalPass);
+    }
+
+    /** Returns the responses that are still of use in an outage, as no longer fresh. */
+    Variants invalidated() {
+        List<StoredResponse> kept = responses.stream()
+                .filter(old -> old.lifetime().mayBeStale())
+                .map(old -> new StoredResponse(
+                        old.head().withLifetime(old.lifetime().invalidated()), old.body()))
+                .toList();
+        return new Variants(kept, anonymousPass, personalPass);
+    }
+
+    @Override
+    public boolean holds(StoredBody body) {
+        return responses.stream().anyMatch(response -> response.body().equals(body));
     }
 
     @Override

@@ -7,7 +7,7 @@
  * event loop read as it arrives.
  *
  * <p>Bodies are arrays on the heap, so an evicted body stays valid for its readers. They {@linkplain
- * io.scrimplb.proxy.cache.ObjectStore#pin pin} it, which keeps it within the memory budget.
+ * io.scrimplb.proxy.cache.StoredBody#pin pin} it, and are charged for it from then on, like for any other buffer.
  */
 @NullMarked
 package io.scrimplb.proxy.cache;

@@ -122,8 +122,8 @@ final class HealthCall implements LoopCall {
     }
 
     @Override
-    public boolean sendStored(EncodedHead head, StoredBody body) {
-        return false;
+    public void sendStored(EncodedHead head, StoredBody body) {
+        sendHead(head);
     }
 
     @Override

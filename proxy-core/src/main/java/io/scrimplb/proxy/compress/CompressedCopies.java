@@ -44,8 +44,8 @@ public final class CompressedCopies {
         return coding == ContentCoding.ZSTD ? zstd : gzip;
     }
 
-    /** Compresses the body and closes the compressor. The copy is not kept if the budget for compression ran out. */
-    byte[] make(Compressor compressor) {
+    /** Compresses the body and closes the compressor. Returns null if the budget for compression ran out. */
+    byte @Nullable [] make(Compressor compressor) {
         ByteArrayOutputStream output = new ByteArrayOutputStream(original.length / 4);
         Consumer<ByteBuffer> collect = data -> {
             byte[] piece = new byte[data.remaining()];
@@ -60,15 +60,16 @@ public final class CompressedCopies {
         } finally {
             compressor.close();
         }
-        byte[] copy = output.toByteArray();
-        if (isWhole) {
-            if (compressor.coding() == ContentCoding.ZSTD) {
-                zstd = copy;
-            } else {
-                gzip = copy;
-            }
-            onGrowth.run();
+        if (!isWhole) {
+            return null;
         }
+        byte[] copy = output.toByteArray();
+        if (compressor.coding() == ContentCoding.ZSTD) {
+            zstd = copy;
+        } else {
+            gzip = copy;
+        }
+        onGrowth.run();
         return copy;
     }
 }

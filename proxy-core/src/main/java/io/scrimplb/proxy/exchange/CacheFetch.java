@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.cache.ApplicationCache;
 import io.scrimplb.proxy.cache.Fill;
+import io.scrimplb.proxy.cache.StoredBody;
 import io.scrimplb.proxy.cache.StoredResponse;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
 import io.scrimplb.proxy.cache.policy.StoragePolicy;
@@ -22,7 +23,6 @@ import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,13 +44,18 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     /** How long a response that will be stored is still fetched after its last reader has left. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** How long a reader of an overflowing body may keep the other readers waiting. */
-    private static final long LAGGARD_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long a reader of an overflowing body may read nothing while it keeps other readers waiting. */
+    private static final long LAGGARD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private static final List<HeaderEdit> WITHOUT_CONDITIONS = Stream.of(
                     "If-None-Match", "If-Modified-Since", "If-Range")
             .map(HeaderEdit::remove)
             .toList();
+
+    private static final StoragePolicy.Pass TOO_LARGE = new StoragePolicy.Pass(CacheOutcome.TOO_LARGE, true);
+
+    /** A corrected Location is right for everybody. The other header edits of a fetch, such as a sticky cookie, are not. */
+    private static final Predicate<String> ONLY_FOR_LEADER = name -> !name.equals("location");
 
     /**
      * What a request is looking for.
@@ -69,8 +74,8 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
         /** Answers with a stored body, under a head that must not be stored. */
         void serveAlone(StoredResponse response, CacheOutcome reason);
 
-        /** Answers with the last copy and returns true, if there is one. */
-        boolean serveLastCopy();
+        /** Answers with the last copy and returns true, if there is one that may take the place of this status. */
+        boolean serveLastCopy(int status);
 
         void fail(LocalReply reply);
     }
@@ -96,7 +101,7 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     private final Object memoryOwner;
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
-    /** The stored response that is being refreshed, if it could be pinned. */
+    /** The stored response that is being refreshed, if any. */
     private @Nullable StoredResponse old;
 
     private @Nullable Leader leader;
@@ -121,7 +126,7 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
         this.client = leader.exchange().client();
         this.peer = client.peer();
         this.memoryOwner = client.holder().memoryOwner();
-        this.old = old != null && cache.store().pin(old.body()) ? old : null;
+        this.old = old;
     }
 
     /**
@@ -141,6 +146,9 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
         isRefresh = isShared && old != null;
         wantedNanos = loop.now();
         flowingNanos = wantedNanos;
+        if (old != null) {
+            old.body().pin(loop);
+        }
         loop.addToSweep(this);
         exchange = exchanges.take();
         try {
@@ -215,42 +223,43 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
         if (leader != null && from != null) {
             leader.exchange().record().reused(from.address());
         }
-        if (old != null
-                && old.lifetime().coversStatus(head.status, loop.now())
-                && (leader == null || leader.serveLastCopy())) {
+        StoredResponse refreshed = old;
+        forgetOld();
+        List<HttpHeader> headers =
+                facts.responseEdits.applyTo(head.lines.toList(line -> head.passes(line, null)), ONLY_FOR_LEADER);
+        if (refreshed != null && validates && head.status == 304) {
+            confirm(refreshed, StoragePolicy.updatedHeaders(refreshed.head(), headers), from, facts);
+        } else if (leader == null
+                ? refreshed != null && refreshed.lifetime().coversStatus(head.status, loop.now())
+                : leader.serveLastCopy(head.status)) {
             finish();
-            checkSoon();
-            return;
+        } else {
+            storeOrPass(head, body, judge(head.status, head.statusLine(), headers, from), facts);
         }
-        // A corrected Location is right for everybody. The other edits, such as a sticky cookie, are the leader's.
-        List<HttpHeader> headers = facts.responseEdits.applyTo(
-                head.lines.toList(line -> head.passes(line, null)), name -> !name.equals("location"));
-        if (old != null && validates && head.status == 304) {
-            confirm(old, StoragePolicy.updatedHeaders(old.head(), headers), from, facts);
-            return;
-        }
-        String statusLine = new String(
-                head.bytes, head.statusStart, head.statusEnd - head.statusStart, StandardCharsets.ISO_8859_1);
-        StoragePolicy.Verdict verdict = judge(head.status, statusLine, headers, from);
+        checkSoon();
+    }
+
+    private void storeOrPass(ResponseHead head, MessageBody body, StoragePolicy.Verdict verdict, RequestFacts facts) {
         long length = body.done() ? 0 : head.lines.contentLength;
         if (verdict instanceof StoragePolicy.Store store && fill.begin(new StoredResponse(store.head(), length))) {
             phase = Phase.STORING;
-            giveEditsToLeader(facts, name -> !name.equals("location"));
+            giveEditsToLeader(facts, ONLY_FOR_LEADER);
             return;
         }
-        CacheOutcome reason = verdict instanceof StoragePolicy.Pass pass ? pass.reason() : CacheOutcome.TOO_LARGE;
-        if (target.request.fetchesAll() && head.status != 304) {
-            cache.pass(fill, reason, head.status < 500);
+        StoragePolicy.Pass pass = verdict instanceof StoragePolicy.Pass known ? known : TOO_LARGE;
+        // A passing shortage of memory says nothing about the next response.
+        boolean isShortage = verdict instanceof StoragePolicy.Store
+                && length <= cache.store().maxBodyBytes();
+        if (target.request.fetchesAll() && head.status != 304 && !isShortage) {
+            cache.pass(fill, pass);
         }
         giveEditsToLeader(facts, name -> true);
         if (leader != null) {
-            leader.beginPassing(reason);
+            leader.beginPassing(pass.reason());
         }
         finish();
         phase = Phase.PASSING;
-        if (leader == null) {
-            checkSoon();
-        } else {
+        if (leader != null) {
             leader.exchange().countAnswer(head);
             leader.exchange().onInterceptedHead(head, body);
         }
@@ -259,14 +268,14 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     private StoragePolicy.Verdict judge(
             int status, String statusLine, List<HttpHeader> headers, @Nullable Endpoint from) {
         if (!target.request.fetchesAll()) {
-            return new StoragePolicy.Pass(CacheOutcome.PARTIAL);
+            return new StoragePolicy.Pass(CacheOutcome.PARTIAL, false);
         }
         // A request that has waited in the queue may have been answered by a newer deployment, or through a child.
         boolean isMeant = from != null
                 && !from.isChild()
                 && (target.versions.isEmpty() || target.versions.contains(from.version()));
         if (!isMeant) {
-            return new StoragePolicy.Pass(CacheOutcome.OTHER_VERSION);
+            return new StoragePolicy.Pass(CacheOutcome.OTHER_VERSION, true);
         }
         var arrival = new StoragePolicy.Arrival(fill.beganNanos(), loop.now(), Instant.now());
         return StoragePolicy.judge(target.request, status, statusLine, headers, arrival);
@@ -276,14 +285,14 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     private void confirm(StoredResponse stored, List<HttpHeader> headers, @Nullable Endpoint from, RequestFacts facts) {
         StoredHead head = stored.head();
         StoragePolicy.Verdict verdict = judge(head.status(), head.statusLine(), headers, from);
-        giveEditsToLeader(facts, name -> !name.equals("location"));
+        giveEditsToLeader(facts, ONLY_FOR_LEADER);
         if (verdict instanceof StoragePolicy.Store store) {
             StoredResponse confirmed = new StoredResponse(store.head(), stored.body());
             cache.put(fill, confirmed);
             fill.begin(confirmed);
-            fill.complete();
+            fill.complete(stored.body());
         } else if (verdict instanceof StoragePolicy.Pass pass) {
-            cache.pass(fill, pass.reason(), true);
+            cache.pass(fill, pass);
             if (leader != null) {
                 var own = new StoredHead(head.status(), head.statusLine(), headers, head.audience(), head.lifetime());
                 leader.serveAlone(new StoredResponse(own, stored.body()), pass.reason());
@@ -317,27 +326,28 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     }
 
     private void store(ByteBuf part) {
-        boolean wasOverflowing = fill.isOverflowing();
-        StoredResponse response = Objects.requireNonNull(fill.response());
+        flowingNanos = loop.now();
         // Store the response before a reader has all of it, so that the reader's next request finds it.
-        if (receivedBytes == response.length()) {
-            fill.appendLast(part, this::put);
-            complete();
+        if (receivedBytes == Objects.requireNonNull(fill.response()).length()) {
+            complete(fill.appendLast(part));
             return;
         }
+        boolean wasOverflowing = fill.isOverflowing();
         fill.append(part);
         if (!wasOverflowing && fill.isOverflowing()) {
-            cache.pass(fill, CacheOutcome.TOO_LARGE, true);
+            cache.pass(fill, TOO_LARGE);
         }
     }
 
-    private void put(byte[] content) {
-        cache.put(
-                fill, new StoredResponse(Objects.requireNonNull(fill.response()).head(), cache.newBody(fill, content)));
-    }
-
-    private void complete() {
-        fill.complete();
+    /** @param content the whole body, or null if it has overflowed */
+    private void complete(byte @Nullable [] content) {
+        StoredBody body = content == null ? null : cache.newBody(fill, content);
+        if (body != null) {
+            cache.put(
+                    fill,
+                    new StoredResponse(Objects.requireNonNull(fill.response()).head(), body));
+        }
+        fill.complete(body);
         finish();
     }
 
@@ -345,10 +355,7 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     @Override
     public void endResponse(byte[] trailers) {
         if (phase == Phase.STORING) {
-            if (!fill.isOverflowing()) {
-                put(fill.content());
-            }
-            complete();
+            complete(fill.isOverflowing() ? null : fill.content());
         } else if (phase == Phase.PASSING && leader != null) {
             leader.exchange().onResponseEnd(leader, false, trailers);
         }
@@ -392,11 +399,13 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     public void forgetExchange() {
         exchange = null;
         loop.removeFromSweep(this);
-        StoredResponse unpinned = old;
-        old = null;
-        if (unpinned != null) {
-            // The readers of a confirmed response pin it in their next turn.
-            loop.executor().execute(() -> cache.store().unpin(unpinned.body()));
+        forgetOld();
+    }
+
+    private void forgetOld() {
+        if (old != null) {
+            old.body().unpin();
+            old = null;
         }
     }
 
@@ -512,7 +521,12 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     @Override
     public long heapBytes() {
         long window = phase == Phase.STORING && fill.isOverflowing() ? Fill.WINDOW_BYTES : 0;
-        return exchange == null ? 0 : exchange.heapBytes() + target.request.bytes() + window;
+        return exchange == null
+                ? 0
+                : exchange.heapBytes()
+                        + target.request.bytes()
+                        + window
+                        + (old == null ? 0 : old.body().readerBytes());
     }
 
     @Override

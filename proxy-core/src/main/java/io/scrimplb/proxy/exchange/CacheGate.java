@@ -3,11 +3,9 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
-import io.scrimplb.proxy.cache.ApplicationCache;
 import io.scrimplb.proxy.cache.Deployment;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
 import io.scrimplb.proxy.cache.policy.StoragePolicy;
-import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.RequestHead;
@@ -53,8 +51,11 @@ public final class CacheGate implements Exchange.Interceptor {
         Set<String> versions = versions(deployment, client.listener(), view);
         CacheRequest request = describe(head, facts, sender, view, versions, exchange.snapshot());
         if (request.isUnsafe()) {
+            // Many pages answer anybody's POST as if it were a GET.
+            boolean keepsLastCopy = head.methodIs("POST");
             facts.pipeline(exchanges.resources())
-                    .add(response -> invalidate(deployment.cache(), request.url(), response));
+                    .add(response -> StoragePolicy.invalidatedUrls(request.url(), response.status(), response.headers())
+                            .forEach(url -> deployment.cache().invalidate(url, keepsLastCopy)));
         }
         if (!Objects.requireNonNull(facts.cache).on()) {
             return null;
@@ -125,7 +126,13 @@ public final class CacheGate implements Exchange.Interceptor {
                 hasLogin,
                 snapshot.trust().identityHeaders(),
                 Objects.requireNonNull(facts.cache).lifetime());
-        return new CacheRequest(head, facts.requestEdits, context);
+        CacheRequest request = new CacheRequest(head, facts.requestEdits, context);
+        for (int i = 0; i < facts.responseEdits.count(); i++) {
+            if (facts.responseEdits.get(i).name().equals("vary")) {
+                request.addToKey(facts.responseEdits.get(i).value());
+            }
+        }
+        return request;
     }
 
     /** Returns why a request stays out of the cache, or null. The operator can mark a page as private with a filter. */
@@ -140,10 +147,5 @@ public final class CacheGate implements Exchange.Interceptor {
             }
         }
         return refusal;
-    }
-
-    private static void invalidate(ApplicationCache cache, String url, ResponseStage.Response response) {
-        StoragePolicy.invalidatedUrls(url, response.status(), response.headers())
-                .forEach(cache::invalidate);
     }
 }

@@ -38,7 +38,10 @@ final class CachePreview {
         Variants variants = deployment.cache().variants(request.url());
         StoredResponse stored = variants.find(request);
         if (stored != null) {
-            return describe(stored.lifetime(), upstream, nowNanos);
+            StoredResponse last = upstream.isAway() ? variants.findLastCopy(request, nowNanos) : null;
+            return last == null || stored.lifetime().isFresh(nowNanos)
+                    ? describe(stored.lifetime(), nowNanos)
+                    : "answers with " + copy(last.lifetime(), nowNanos) + ", because the application is away";
         }
         CacheOutcome pass = variants.lastPass(request);
         if (pass != null) {
@@ -49,13 +52,14 @@ final class CachePreview {
                 : "has no copy for this request, and stores the response if its headers allow that";
     }
 
-    private static String describe(StoredHead.Lifetime lifetime, Upstream upstream, long nowNanos) {
-        String copy = "a copy that is " + lifetime.ageSeconds(nowNanos) + " s old";
-        if (lifetime.isFresh(nowNanos)) {
-            return "answers with " + copy + ", and fresh for another " + lifetime.ttlSeconds(nowNanos) + " s";
-        }
-        return upstream.isAway() && lifetime.coversOutage(nowNanos)
-                ? "answers with " + copy + ", because the application is away"
-                : "asks the application, because it has only " + copy + " and no longer fresh";
+    private static String describe(StoredHead.Lifetime lifetime, long nowNanos) {
+        return lifetime.isFresh(nowNanos)
+                ? "answers with " + copy(lifetime, nowNanos) + ", and fresh for another "
+                        + lifetime.ttlSeconds(nowNanos) + " s"
+                : "asks the application, because " + copy(lifetime, nowNanos) + " has expired";
+    }
+
+    private static String copy(StoredHead.Lifetime lifetime, long nowNanos) {
+        return "a copy that is " + lifetime.ageSeconds(nowNanos) + " s old";
     }
 }

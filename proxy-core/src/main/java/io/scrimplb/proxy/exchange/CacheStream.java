@@ -41,6 +41,9 @@ final class CacheStream implements CacheFetch.Leader {
     /** A request may wait for one fetch that turns out to be another variant, and then for one of its own variant. */
     private static final int MAX_WAITS = 2;
 
+    /** The status that stands for an application which does not answer. */
+    private static final int AWAY = 503;
+
     /** Number of bytes that a turn may send before it yields to other connections on the loop. */
     private static final int TURN_BYTES = 256 * 1024;
 
@@ -73,7 +76,7 @@ final class CacheStream implements CacheFetch.Leader {
     /** Null until the head of a stored response has been sent. */
     private @Nullable BodyCursor cursor;
 
-    private int waits;
+    private int waitsLeft = MAX_WAITS;
     private boolean isPassing;
     private boolean clientReads = true;
 
@@ -150,6 +153,14 @@ final class CacheStream implements CacheFetch.Leader {
             chosen = null;
             sendHead(exchange, response);
         }
+        StoredBody whole =
+                reader == null || cursor == null ? null : reader.fill().storedBody();
+        if (cursor != null && whole != null) {
+            // A slow client must not hold the memory that the next fetch needs.
+            int sent = (int) cursor.position();
+            cursor = new BodyCursor(whole.content(), sent, whole.length() - sent);
+            holdInsteadOfFill(whole);
+        }
         if (cursor != null) {
             sendBody(cursor);
         }
@@ -160,22 +171,23 @@ final class CacheStream implements CacheFetch.Leader {
     private void lookUp() {
         Variants variants = cache.variants(request.url());
         StoredResponse old = variants.find(request);
-        if (old != null && old.lifetime().isFresh(now()) && choose(old, CacheOutcome.HIT)) {
+        if (old != null && old.lifetime().isFresh(now())) {
+            choose(old, CacheOutcome.HIT);
             return;
         }
         Upstream latest = latestUpstream();
-        if (latest.endpoints().isEmpty() && chooseLastCopy()) {
+        if (latest.endpoints().isEmpty() && chooseLastCopy(AWAY)) {
             return;
         }
         // Without an endpoint, each request waits in the application's queue, as it would without a cache.
         boolean mayShare = request.fetchesAll()
-                && waits < MAX_WAITS
+                && waitsLeft > 0
                 && !latest.endpoints().isEmpty()
                 && (old == null
                         ? variants.lastPass(request) == null
                         : !old.lifetime().isZero());
         Fill fill = cache.fillFor(request, mayShare, now());
-        waits++;
+        waitsLeft--;
         reader = fill.join(this::wake);
         if (reader == null) {
             wake();
@@ -200,33 +212,37 @@ final class CacheStream implements CacheFetch.Leader {
         if (waiting.isCut() && leads) {
             fail(LocalReply.UPSTREAM_RESET);
         } else if (waiting.isCut()) {
-            if (!chooseLastCopy()) {
-                lookUpAgain(MAX_WAITS);
+            if (!chooseLastCopy(AWAY)) {
+                fetchAlone();
             }
         } else if (response == null) {
             chooseOldCopy(fill, leads);
         } else if (!leads && !response.head().audience().includes(request)) {
-            lookUpAgain(waits);
+            lookUpAgain();
         } else if (!leads && response.lifetime().isZero()) {
-            lookUpAgain(MAX_WAITS);
+            fetchAlone();
         } else if (!response.isComplete()) {
             chosen = response;
             outcome = leads ? CacheOutcome.STORED : CacheOutcome.COLLAPSED;
-        } else if (!choose(response, leads ? CacheOutcome.REVALIDATED : CacheOutcome.COLLAPSED)) {
-            lookUpAgain(MAX_WAITS);
+        } else {
+            choose(response, leads ? CacheOutcome.REVALIDATED : CacheOutcome.COLLAPSED);
         }
     }
 
-    private void lookUpAgain(int waitsSoFar) {
-        waits = waitsSoFar;
+    private void fetchAlone() {
+        waitsLeft = 0;
+        lookUpAgain();
+    }
+
+    private void lookUpAgain() {
         leaveFill();
         wake();
     }
 
     /** Takes the old copy instead of waiting for its refresh, if the rules allow that. */
     private void chooseOldCopy(Fill refresh, boolean leads) {
-        StoredResponse old = cache.variants(request.url()).find(request);
-        if (old == null || !old.lifetime().coversOutage(now())) {
+        StoredResponse old = cache.variants(request.url()).findLastCopy(request, now());
+        if (old == null) {
             return;
         }
         if (latestUpstream().isAway()) {
@@ -239,21 +255,25 @@ final class CacheStream implements CacheFetch.Leader {
     }
 
     /** The copy is looked up anew, so that maintenance, a deploy or a purge during the wait comes first. */
-    private boolean chooseLastCopy() {
-        StoredResponse old = cache.variants(request.url()).find(request);
-        return old != null && old.lifetime().coversOutage(now()) && choose(old, CacheOutcome.LAST_COPY);
-    }
-
-    /** Decides on a complete response. Returns false if there is no memory for sending it. */
-    private boolean choose(StoredResponse response, CacheOutcome why) {
-        if (!cache.store().pin(response.body())) {
+    private boolean chooseLastCopy(int status) {
+        StoredResponse old = cache.variants(request.url()).findLastCopy(request, now());
+        if (old == null || !old.lifetime().coversStatus(status, now())) {
             return false;
         }
-        pinned = response.body();
+        choose(old, CacheOutcome.LAST_COPY);
+        return true;
+    }
+
+    private void choose(StoredResponse response, CacheOutcome why) {
         chosen = response;
         outcome = why;
+        holdInsteadOfFill(response.body());
+    }
+
+    private void holdInsteadOfFill(StoredBody body) {
+        pinned = body;
+        body.pin(resources.loop());
         leaveFill();
-        return true;
     }
 
     private void leaveFill() {
@@ -310,7 +330,8 @@ final class CacheStream implements CacheFetch.Leader {
     private void sendBody(BodyCursor from) {
         // Ask before reading, because another thread may add the last bytes at any time.
         Fill.Reader filling = reader;
-        boolean isComplete = filling == null || filling.fill().isComplete();
+        boolean isComplete = filling == null
+                || (filling.fill().isComplete() && filling.fill().storedBody() == null);
         if (filling != null && filling.fill().isOverflowing()) {
             Objects.requireNonNull(exchange).facts().cacheOutcome = CacheOutcome.TOO_LARGE;
         }
@@ -378,14 +399,14 @@ final class CacheStream implements CacheFetch.Leader {
 
     @Override
     public void serveAlone(StoredResponse response, CacheOutcome reason) {
-        // The fetch has pinned this body, so there is memory for it.
+
         choose(response, reason);
         wake();
     }
 
     @Override
-    public boolean serveLastCopy() {
-        boolean found = cursor == null && !isPassing && chooseLastCopy();
+    public boolean serveLastCopy(int status) {
+        boolean found = status >= 500 && cursor == null && chosen == null && !isPassing && chooseLastCopy(status);
         if (found) {
             wake();
         }
@@ -394,7 +415,7 @@ final class CacheStream implements CacheFetch.Leader {
 
     @Override
     public void fail(LocalReply reply) {
-        if (reply.status() < 502 || !serveLastCopy()) {
+        if (!serveLastCopy(reply.status())) {
             if (cursor == null && !isPassing) {
                 CacheStatus.reportPass(exchange().facts(), CacheOutcome.FAILED);
             }
@@ -444,14 +465,14 @@ final class CacheStream implements CacheFetch.Leader {
         exchange = null;
         leaveFill();
         if (pinned != null) {
-            cache.store().unpin(pinned);
+            pinned.unpin();
             pinned = null;
         }
     }
 
     @Override
     public long codecBytes() {
-        return OWN_BYTES + request.bytes();
+        return OWN_BYTES + request.bytes() + (pinned == null ? 0 : pinned.readerBytes());
     }
 
     /** The request must not be retried elsewhere, because the fetch does that. */

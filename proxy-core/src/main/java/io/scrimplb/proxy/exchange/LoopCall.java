@@ -43,10 +43,8 @@ public interface LoopCall extends Responder.Call {
     /**
      * Sends a whole response from the {@link #store}. A compressed copy of the body is used, and kept with it, if the
      * response is to be compressed. The rest of the request body is discarded.
-     *
-     * @return false, with nothing sent, if too many large bodies are being sent already
      */
-    boolean sendStored(EncodedHead head, StoredBody body);
+    void sendStored(EncodedHead head, StoredBody body);
 
     /**
      * Discards the rest of the request body without parsing it, so that it cannot disturb the response. The response

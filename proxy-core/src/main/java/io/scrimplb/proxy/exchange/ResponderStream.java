@@ -78,6 +78,7 @@ public final class ResponderStream implements EndpointStream {
     private boolean clientReads = true;
     private long responderBytes;
     private long responderBufferBytes;
+    private @Nullable StoredBody storedBody;
 
     // The responder's pending callbacks.
     private @Nullable Consumer<ByteBuffer> reader;
@@ -254,7 +255,7 @@ public final class ResponderStream implements EndpointStream {
 
     @Override
     public long codecBytes() {
-        return infoBytes + responderBytes;
+        return infoBytes + responderBytes + (storedBody == null ? 0 : storedBody.readerBytes());
     }
 
     @Override
@@ -382,19 +383,17 @@ public final class ResponderStream implements EndpointStream {
         }
 
         @Override
-        public boolean sendStored(EncodedHead head, StoredBody body) {
+        public void sendStored(EncodedHead head, StoredBody body) {
             Exchange current = exchange;
             if (current == null) {
-                return true;
+                return;
             }
-            if (!store().pin(body)) {
-                return false;
-            }
-            onClose(() -> store().unpin(body));
+            body.pin(resources.loop());
+            storedBody = body;
+            onClose(body::unpin);
             byte[] content = current.withCopies(body.copies(), () -> sendHead(head));
             discardRequestBody();
             writeAll(new BodyCursor(content, 0, content.length));
-            return true;
         }
 
         private void writeAll(BodyCursor cursor) {

@@ -137,6 +137,11 @@ public final class ResponseHead {
         return null;
     }
 
+    /** Returns the status code and its reason phrase. */
+    public String statusLine() {
+        return new String(bytes, statusStart, statusEnd - statusStart, StandardCharsets.ISO_8859_1);
+    }
+
     public String value(int line) {
         int from = lines.valueStart[line];
         return new String(bytes, from, lines.valueEnd[line] - from, StandardCharsets.ISO_8859_1);

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.telemetry;
 
 import java.util.Locale;
 
-/** What the cache did with a request. The request log stores the ordinals, so add new constants at the end. */
+/** What the cache did with a request.  The request log stores the labels, so do not rename a constant. */
 public enum CacheOutcome {
     HIT(Kind.HIT, "answered from the cache"),
     COLLAPSED(Kind.HIT, "shared the response that another request was fetching"),

@@ -21,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
@@ -252,6 +253,47 @@ final class CacheCollapsingTest {
         assertThat(proxy.server().traffic().cacheUsage().get("app").objects()).isZero();
         MemoryBudget memory = proxy.server().memory();
         await().until(() -> memory.limit(MemoryBudget.Area.HEAP) == memory.sharedHeapLimit());
+    }
+
+    @Test
+    void clientsWhoReadNothingDoNotKeepOthersFromStoredPages() throws Exception {
+        String picture = "p".repeat(8_000_000);
+        application =
+                exchange -> exchange.send(200, exchange.target().equals("/") ? picture.substring(0, 100_000) : picture);
+        ask().response();
+        MemoryBudget memory = proxy.server().memory();
+        long pictures = memory.sharedHeapLimit() / 4 / picture.length() + 1;
+        for (int stalled = 0; stalled < pictures; stalled++) {
+            RawClient client = proxy.with(RawClient.connect(proxy.web(), 4096));
+            client.head("GET /" + stalled + " HTTP/1.1", "Host: a.test").responseHead();
+            await().until(() -> memory.limit(MemoryBudget.Area.HEAP) == memory.sharedHeapLimit());
+        }
+
+        assertThat(ask().response().head().value("Cache-Status")).contains("hit");
+    }
+
+    @Test
+    void aReaderWhoMakesProgressIsNotCutOffForAFasterOne() throws Exception {
+        byte[] large = new byte[24 << 20];
+        answerLater(exchange -> {
+            exchange.raw(CHUNKED + Integer.toHexString(large.length) + "\r\n");
+            exchange.out().write(large);
+            exchange.raw("\r\n0\r\n\r\n");
+        });
+        List<RawClient> visitors = crowd();
+        for (RawClient gone : visitors.subList(2, VISITORS)) {
+            gone.reset();
+        }
+        steps.release();
+        FutureTask<RawResponse> fast = new FutureTask<>(visitors.get(0)::response);
+        new Thread(fast).start();
+
+        ReceivedBody slow = visitors.get(1).body("GET", visitors.get(1).responseHead());
+        for (int piece = 0; piece < 24; piece++) {
+            assertThat(slow.readNBytes(1 << 20)).hasSize(1 << 20);
+            proxy.step(Duration.ofSeconds(5));
+        }
+        assertThat(fast.get().body()).hasSameSizeAs(large);
     }
 
     @Test

@@ -152,6 +152,30 @@ final class CacheDeploymentTest {
         assertThat(get("/").status()).isEqualTo(503);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"cookie", "post", "too many requests"})
+    void oneRequestDoesNotDestroyTheLastCopy(String request) throws Exception {
+        String target = "/?public,max-age=5";
+        proxy.start(site(blue));
+        get(target);
+        proxy.advance(HOUR);
+        switch (request) {
+            case "cookie" -> get(target, "Cookie: _ga=1");
+            case "post" ->
+                proxy.client()
+                        .head("POST " + target + " HTTP/1.1", "Host: " + host(), "Content-Length: 0")
+                        .response();
+            default -> {
+                status = 429;
+                get(target);
+            }
+        }
+
+        proxy.swap(site());
+        proxy.advance(HOUR);
+        assertThat(get(target).text()).isEqualTo("blue1");
+    }
+
     @Test
     void maintenanceAndRemovalComeBeforeTheCache() throws Exception {
         proxy.start(site(blue));
@@ -195,9 +219,10 @@ final class CacheDeploymentTest {
         assertThat(proxy.server().traffic().cacheUsage().get("app").objects()).isOne();
     }
 
-    @Test
-    void whatTheOldInstanceAnswersDuringADeployLeavesWithIt() throws Exception {
-        proxy.start(site(blue));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void whatAnInstanceAnswersDuringADeployLeavesWithIt(boolean isRolledBack) throws Exception {
+        proxy.start(site(isRolledBack ? green : blue));
         proxy.swap(site(blue, green));
         assertThat(List.of(get("/a").text(), get("/b").text())).anyMatch(text -> text.startsWith("blue"));
 

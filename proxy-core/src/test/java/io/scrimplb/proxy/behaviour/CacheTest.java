@@ -139,6 +139,7 @@ class CacheTest {
                 404 |                         |                                        | status
                 302 |                         | Location: /login                       | status
                 429 |                         | Cache-Control: max-age=60              | status
+                403 | Referer: elsewhere      | Cache-Control: max-age=60              | status
                 200 | Authorization: Bearer x | Cache-Control: public, s-maxage=60     | credentials
                 200 | Cookie: a=1             |                                        | cookies
                 200 | Cookie: a=1             | Cache-Control: max-age=60 & Vary: Cookie | cookies
@@ -214,7 +215,7 @@ class CacheTest {
                 "X-Request-Id: evil",
                 "Origin: evil",
                 "Accept: application/evil+json",
-                "Accept: text/html;q=0, evil",
+                "Accept: text/html, evil",
                 "CDN-Loop: evil",
                 "traceparent: evil");
         for (String addition : additions) {
@@ -290,6 +291,32 @@ class CacheTest {
             }
             assertThat(received).hasSize(3);
         }
+    }
+
+    @Test
+    void aFormatThatWasChosenWithoutVaryReachesNoBrowser() throws Exception {
+        application = exchange -> exchange.send(
+                200,
+                "page",
+                "Content-Type: "
+                        + (exchange.head().value("Accept").contains("html") ? "text/html" : "application/ld+json"));
+        start(FIVE_SECONDS);
+
+        get("/", "Accept: */*");
+        assertThat(get("/", "Accept: text/html, */*;q=0.8").head().value("Content-Type"))
+                .isEqualTo("text/html");
+    }
+
+    @Test
+    void aFilterCanStateWhatAPageVariesWith() throws Exception {
+        application = exchange -> exchange.send(200, exchange.head().value("Accept-Language"));
+        var vary = new HeaderEditSpec(Map.of("Vary", "Accept-Language"), Map.of(), List.of());
+        start(FIVE_SECONDS, new HeadersSpec(HeaderEditSpec.NONE, vary));
+
+        for (String language : List.of("de", "en", "de")) {
+            assertThat(get("/", "Accept-Language: " + language).text()).isEqualTo(language);
+        }
+        assertThat(received).hasSize(2);
     }
 
     @Test

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.transport.loop.Budgets;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ObjectStoreTest {
@@ -18,6 +16,11 @@ final class ObjectStoreTest {
         @Override
         public long keptNanos(long nowNanos) {
             return Long.MAX_VALUE;
+        }
+
+        @Override
+        public boolean holds(StoredBody body) {
+            return false;
         }
     }
 
@@ -60,17 +63,13 @@ final class ObjectStoreTest {
     }
 
     @Test
-    void bodiesInTransitHaveALimitThatEndsWithThem() {
-        ObjectStore.Key key = new ObjectStore.Key(this, "any");
-        List<StoredBody> bodies = Stream.generate(() -> store.newBody(key, new byte[HEAP_BYTES / 16]))
-                .limit(5)
-                .toList();
-
-        assertThat(bodies.stream().map(store::pin)).containsExactly(true, true, true, true, false);
-        assertThat(store.pin(bodies.get(0))).as("a second reader").isTrue();
+    void bodiesThatAreBeingFetchedHaveALimitThatEndsWithThem() {
+        int body = HEAP_BYTES / 16;
+        assertThat(IntStream.range(0, 5).mapToObj(any -> store.reserve(body, body)))
+                .containsExactly(true, true, true, true, false);
         assertThat(budget.limit(MemoryBudget.Area.HEAP)).isEqualTo(HEAP_BYTES * 3L / 4);
 
-        store.unpin(bodies.get(1));
-        assertThat(store.pin(bodies.get(4))).isTrue();
+        store.release(body);
+        assertThat(store.reserve(body, body)).isTrue();
     }
 }

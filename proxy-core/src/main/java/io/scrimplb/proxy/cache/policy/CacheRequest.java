@@ -34,7 +34,7 @@ public final class CacheRequest {
      * @param target tells apart requests for the same URL that go to different places, such as two versions
      * @param client the address that a trusted proxy has reported, or null if the sender is not trusted
      * @param hasLogin whether a filter, a parent load balancer or the connection has authenticated a user
-     * @param lifetime see {@link CacheSpec#lifetime}
+     * @param lifetime the lifetime of a successful response that states none
      */
     public record Context(
             String target, @Nullable String client, boolean hasLogin, IdentityHeaders identity, Duration lifetime) {}
@@ -51,6 +51,7 @@ public final class CacheRequest {
     private boolean hasCredentials;
     private boolean hasCookies;
     private boolean hasConditions;
+    private boolean isUnmatchable;
 
     /** @param edits the changes that filters have made to the headers */
     public CacheRequest(RequestHead head, HeaderEdits edits, Context context) {
@@ -127,6 +128,13 @@ public final class CacheRequest {
         }
     }
 
+    /** Adds the headers in a value of {@code Vary} to the key. A filter may state what the application has left out. */
+    public void addToKey(String vary) {
+        List<String> names = VaryHeader.names(vary);
+        isUnmatchable |= VaryHeader.isUnmatchable(names);
+        plainSelector += variant(names);
+    }
+
     /** Makes this object independent of the head and the edits that it was made from. */
     public void detach() {
         head = head.copy();
@@ -181,6 +189,9 @@ public final class CacheRequest {
         }
         if (head.acceptsOnlyEvents()) {
             return CacheOutcome.STREAM;
+        }
+        if (isUnmatchable) {
+            return CacheOutcome.VARY;
         }
         // Only the application can evaluate these preconditions (4.3.2).
         if (condition("if-match") != null || condition("if-unmodified-since") != null) {

@@ -28,7 +28,15 @@ enum HeaderRole {
     UNKNOWN;
 
     private static final List<String> ORDINARY_PREFIXES = List.of("sec-fetch-", "sec-ch-");
-    private static final List<String> PAGE_AND_ASSET_TYPES = List.of("text/html", "text/css", "image/", "*/*");
+    private static final List<String> PAGE_AND_ASSET_TYPES = List.of(
+            "text/html",
+            "application/xhtml+xml",
+            "application/xml",
+            "image/",
+            "*/*",
+            "text/css",
+            "video/",
+            "application/signed-exchange");
 
     private static final Map<HeaderRole, List<String>> NAMES = Map.of(
             ORDINARY,
@@ -105,25 +113,34 @@ enum HeaderRole {
                 }
             }
         }
-        for (String prefix : ORDINARY_PREFIXES) {
-            if (Ascii.startsWith(bytes, start, end, prefix)) {
-                return ORDINARY;
-            }
-        }
-        return UNKNOWN;
+        return startsWithAny(bytes, start, end, ORDINARY_PREFIXES) ? ORDINARY : UNKNOWN;
     }
 
     /**
-     * Classifies a value of {@code Accept}. Many applications serve JSON at the URL of a page without sending {@code Vary},
-     * so only what browsers send for pages and their assets shares a key.
+     * Classifies a value of {@code Accept}. Many applications serve other formats at the URL of a page without sending {@code
+     * Vary}, so only the types that browsers list for pages and their assets share a key.
      */
     static HeaderRole ofAccept(byte[] bytes, int start, int end) {
-        for (String type : PAGE_AND_ASSET_TYPES) {
-            if (Ascii.startsWith(bytes, start, end, type)) {
-                boolean isDemoted = start + type.length() < end && bytes[start + type.length()] == ';';
-                return isDemoted || Ascii.contains(bytes, start, end, "json") ? KEYED : ORDINARY;
+        for (int at = start; at < end; at++) {
+            if (!startsWithAny(bytes, at, end, PAGE_AND_ASSET_TYPES)) {
+                return KEYED;
+            }
+            while (at < end && bytes[at] != ',') {
+                at++;
+            }
+            while (at + 1 < end && Ascii.isBlank(bytes[at + 1])) {
+                at++;
             }
         }
-        return KEYED;
+        return ORDINARY;
+    }
+
+    private static boolean startsWithAny(byte[] bytes, int start, int end, List<String> prefixes) {
+        for (int i = 0; i < prefixes.size(); i++) {
+            if (Ascii.startsWith(bytes, start, end, prefixes.get(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,13 +28,13 @@ public final class StoragePolicy {
     private static final Set<String> OF_CONTENT =
             Set.of("content-encoding", "content-range", "content-md5", "content-digest", "etag");
 
-    /** The proxy writes these request headers itself, with a value for each client or request. */
-    private static final Set<String> UNMATCHABLE =
-            Set.of("*", "x-forwarded-for", "x-real-ip", "x-request-id", "traceparent");
-
-    /** These statuses answer a range, a condition, a credential or one client's fault, whatever the headers say. */
+    /** These statuses answer a range, a condition, or something else about one client, whatever the headers say. */
     private static final Set<Integer> OF_ONE_REQUEST =
-            Set.of(206, 304, 401, 407, 408, 412, 414, 416, 417, 421, 429, 431);
+            Set.of(206, 304, 400, 401, 403, 406, 407, 408, 412, 414, 416, 417, 421, 429, 431, 451);
+
+    /** Applications serve these in place of a page or an older kind of image. */
+    private static final Pattern NEGOTIATED_TYPE =
+            Pattern.compile("(?i)(application|text)/([^;]*\\+)?(json|xml)|image/(webp|avif|jxl)");
 
     private static final Set<Integer> SUCCESSFUL = Set.of(200, 203, 204);
 
@@ -52,8 +53,12 @@ public final class StoragePolicy {
     /** The response may be stored. */
     public record Store(StoredHead head) implements Verdict {}
 
-    /** The response is only for the request that has fetched it. */
-    public record Pass(CacheOutcome reason) implements Verdict {}
+    /**
+     * The response is only for the request that has fetched it.
+     *
+     * @param outdates whether it also makes an older stored response invalid, so that it is not even served in an outage
+     */
+    public record Pass(CacheOutcome reason, boolean outdates) implements Verdict {}
 
     private final CacheRequest request;
     private final int status;
@@ -135,18 +140,18 @@ public final class StoragePolicy {
         List<String> vary = vary();
         CacheOutcome reason = reasonToPass(vary);
         if (reason != null) {
-            return new Pass(reason);
+            return pass(reason);
         }
         Optional<Duration> stated = statedLifetime();
         if (stated.isEmpty() && !SUCCESSFUL.contains(status)) {
-            return new Pass(CacheOutcome.STATUS);
+            return pass(CacheOutcome.STATUS);
         }
         // There is no heuristic freshness (4.2.2). Only the operator supplies a missing lifetime.
         Duration fresh = stated.orElse(request.defaultLifetime());
         // Express sends "public, max-age=0" even behind its own login.
         boolean isShared = stated.isPresent() && !fresh.isZero() && (control.has("public") || control.has("s-maxage"));
         if (request.isPersonal() && !isShared) {
-            return new Pass(request.personalReason());
+            return pass(request.personalReason());
         }
         boolean mustRevalidate = control.has("must-revalidate") || control.has("proxy-revalidate");
         var lifetime = new StoredHead.Lifetime(
@@ -154,13 +159,19 @@ public final class StoragePolicy {
                 fresh.toNanos(),
                 !fresh.isZero() && !mustRevalidate && !request.isPersonal(),
                 control.duration("stale-while-revalidate").toNanos(),
-                control.duration("stale-if-error").toNanos());
+                control.duration("stale-if-error").toNanos(),
+                false);
         var audience = new StoredHead.Audience(request.selector(), vary, request.variant(vary), isShared);
         var head = new StoredHead(status, statusLine, storedHeaders(), audience, lifetime);
         // A response that is never fresh is useful only if the application can confirm it.
         boolean isUseless =
                 fresh.isZero() && (stated.isEmpty() || head.validators().isEmpty());
-        return isUseless ? new Pass(CacheOutcome.NO_LIFETIME) : new Store(head);
+        return isUseless ? pass(CacheOutcome.NO_LIFETIME) : new Store(head);
+    }
+
+    /** A 401 or 403 may concern one client, but it may also mean that the page is no longer public. */
+    private Pass pass(CacheOutcome reason) {
+        return new Pass(reason, status == 401 || status == 403 || (status < 500 && !OF_ONE_REQUEST.contains(status)));
     }
 
     private @Nullable CacheOutcome reasonToPass(List<String> vary) {
@@ -179,22 +190,22 @@ public final class StoragePolicy {
         if (has("Trailer") || type.startsWith("text/event-stream") || type.startsWith("multipart/x-mixed-replace")) {
             return CacheOutcome.STREAM;
         }
-        return vary.stream().anyMatch(UNMATCHABLE::contains) ? CacheOutcome.VARY : null;
+        return VaryHeader.isUnmatchable(vary) ? CacheOutcome.VARY : null;
     }
 
-    /** A response in a coding or a language was probably chosen for the request, even if {@code Vary} is missing. */
+    /** A response in a coding, a language or an alternative format was probably chosen for the request, even without Vary. */
     private List<String> vary() {
-        Set<String> names = new TreeSet<>();
-        for (String name : joined("Vary").split(",", -1)) {
-            names.add(name.strip().toLowerCase(Locale.ROOT));
-        }
+        Set<String> names = new TreeSet<>(VaryHeader.names(joined("Vary")));
         if (has("Content-Encoding")) {
             names.add("accept-encoding");
         }
         if (has("Content-Language")) {
             names.add("accept-language");
         }
-        names.remove("");
+        if (NEGOTIATED_TYPE.matcher(joined("Content-Type")).lookingAt()) {
+            names.add("accept");
+        }
+
         return List.copyOf(names);
     }
 

@@ -51,9 +51,15 @@ public record StoredHead(
      * @param mayBeStale whether it may be served after that (4.2.4)
      * @param whileRevalidateNanos the argument of {@code stale-while-revalidate} (RFC 5861, 3)
      * @param ifErrorNanos the argument of {@code stale-if-error} (RFC 5861, 4)
+     * @param isInvalidated whether an unsafe request may have changed the resource (4.4)
      */
     public record Lifetime(
-            long bornNanos, long freshNanos, boolean mayBeStale, long whileRevalidateNanos, long ifErrorNanos) {
+            long bornNanos,
+            long freshNanos,
+            boolean mayBeStale,
+            long whileRevalidateNanos,
+            long ifErrorNanos,
+            boolean isInvalidated) {
         /** A copy that has expired longer ago is not served merely because a quick refresh is under way. */
         private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -73,7 +79,12 @@ public record StoredHead(
         }
 
         public boolean isFresh(long nowNanos) {
-            return staleNanos(nowNanos) < 0;
+            return !isInvalidated && staleNanos(nowNanos) < 0;
+        }
+
+        /** Returns a lifetime that is over, except while the application does not answer. */
+        public Lifetime invalidated() {
+            return new Lifetime(bornNanos, freshNanos, mayBeStale, whileRevalidateNanos, ifErrorNanos, true);
         }
 
         /** Returns whether each request has to ask the application itself, so that requests cannot share a fetch. */
@@ -83,12 +94,12 @@ public record StoredHead(
 
         /** Returns whether the response may be served while another request refreshes it. */
         public boolean coversRefresh(long nowNanos) {
-            return mayBeStale && staleNanos(nowNanos) < RECENT_NANOS;
+            return mayBeStale && !isInvalidated && staleNanos(nowNanos) < RECENT_NANOS;
         }
 
         /** Returns whether even the request that starts the refresh need not wait for it. */
         public boolean allowsBackgroundRefresh(long nowNanos) {
-            return mayBeStale && staleNanos(nowNanos) < whileRevalidateNanos;
+            return mayBeStale && !isInvalidated && staleNanos(nowNanos) < whileRevalidateNanos;
         }
 
         /** Returns whether the response may be served while the application is away. */
@@ -116,6 +127,10 @@ public record StoredHead(
             header("Last-Modified").ifPresent(time -> conditions.add(HeaderEdit.set("If-Modified-Since", time)));
         }
         return conditions;
+    }
+
+    public StoredHead withLifetime(Lifetime other) {
+        return new StoredHead(status, statusLine, headers, audience, other);
     }
 
     Optional<String> header(String name) {

@@ -115,7 +115,7 @@ public final class MemoryBudget {
         banBytes = bytes;
     }
 
-    /** Sets the heap for the bodies that the cache is fetching or sending. It is deducted from the limit for connections. */
+    /** Sets the heap for the bodies that the cache is fetching. It is deducted from the limit for connections. */
     public void reserveForCache(long bytes) {
         cacheBytes = bytes;
     }

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers one request. Everything that needs the disk happens in one task on the site's
+ * Answers a request that the store cannot answer. Everything that needs the disk happens in one task on the site's
  * {@link DiskQueue}. That task returns a callback, which continues the request on the event loop.
  */
 final class FileRequest {
@@ -55,14 +55,7 @@ final class FileRequest {
         this.request = call.request();
     }
 
-    /** Sends a stored response. If there is no memory for that, the file is streamed from the disk instead. */
-    void send(StoredFile.Entry stored) {
-        if (!call.sendStored(stored.head(), stored.body())) {
-            start(null);
-        }
-    }
-
-    /** @param place where the response may be stored, or null to store nothing */
+    /** @param place where the response may be stored, or null if the method is neither GET nor HEAD */
     void start(@Nullable StoredFile place) {
         Optional<String> path = decodedPath(request.target());
         if (path.isEmpty()) {
@@ -128,16 +121,16 @@ final class FileRequest {
         if (answer instanceof Resolver.Refusal refusal) {
             return new Sending(Response.of(refusal.status().code()));
         }
-        boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
+
         if (answer instanceof Resolver.AddSlash) {
             // Redirect to the path with a trailing slash. Use 301 only for GET and HEAD. Other methods get 308, because
             // a client may follow a 301 with GET instead of the original method.
             String query =
                     request.target().substring(withoutQuery(request.target()).length());
-            return new Sending(
-                    Response.of(reads ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
+            return new Sending(Response.of(
+                    place != null ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
         }
-        if (!reads) {
+        if (place == null) {
             return new Sending(Response.of(405, new HttpHeader("Allow", "GET, HEAD")));
         }
         if (answer instanceof Resolver.Listing listing) {
@@ -150,10 +143,10 @@ final class FileRequest {
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
         boolean isOwn = List.of(ownPath, path + LocalContent.PAGE_SUFFIX)
                 .contains(found.file().path());
-        StoredFile.Entry stored = place != null && request.method().equals("GET") && isOwn
+        StoredFile.Entry stored = request.method().equals("GET") && isOwn
                 ? place.keep(response, MediaTypes.of(found.file().name()))
                 : null;
-        return stored == null ? new Sending(response) : () -> send(stored);
+        return stored == null ? new Sending(response) : () -> call.sendStored(stored.head(), stored.body());
     }
 
     /**

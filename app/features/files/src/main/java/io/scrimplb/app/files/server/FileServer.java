@@ -45,7 +45,7 @@ final class FileServer implements DirectoryServer {
         if (stored == null) {
             new FileRequest(site, call).start(place);
         } else {
-            new FileRequest(site, call).send(stored);
+            call.sendStored(stored.head(), stored.body());
         }
     }
 

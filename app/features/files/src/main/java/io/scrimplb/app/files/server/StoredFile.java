@@ -52,6 +52,11 @@ final class StoredFile {
         }
 
         @Override
+        public boolean holds(StoredBody candidate) {
+            return body.equals(candidate);
+        }
+
+        @Override
         public long keptNanos(long nowNanos) {
             return readNanos - nowNanos + (body.copies().bytes() > 0 ? COPIES_NANOS : LIFETIME_NANOS);
         }
@@ -110,7 +115,7 @@ final class StoredFile {
         if ((status != 200 && status != 304)
                 || length >= store.maxBodyBytes()
                 || !(isSmall || hasCopies)
-                || !store.reserve(length)) {
+                || !store.reserve(length, length)) {
             return null;
         }
         try {
