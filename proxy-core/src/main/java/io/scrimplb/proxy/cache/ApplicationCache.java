@@ -3,8 +3,10 @@ package io.scrimplb.proxy.cache;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
 import io.scrimplb.proxy.cache.policy.StoragePolicy;
 import io.scrimplb.proxy.telemetry.CacheUsage;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -59,16 +61,19 @@ public final class ApplicationCache {
      */
     public synchronized Fill fillFor(CacheRequest request, boolean isShared, long nowNanos) {
         String object = null;
+        List<Fill> overdue = new ArrayList<>(0);
         if (isShared) {
             object = request.isPersonal() + request.selector() + "\n"
                     + request.variant(variants(request.url()).vary());
             for (Fill running : fills.getOrDefault(request.url(), Set.of())) {
-                if (running.fetches(object, nowNanos)) {
+                if (running.fetches(object) && running.takesReaders(nowNanos)) {
                     return running;
+                } else if (running.fetches(object) && running.isOverdue(nowNanos)) {
+                    overdue.add(running);
                 }
             }
         }
-        Fill fill = new Fill(store, request, object, nowNanos);
+        Fill fill = new Fill(store, request, object, nowNanos, overdue);
         if (!retired) {
             fills.computeIfAbsent(request.url(), url -> new HashSet<>()).add(fill);
         }

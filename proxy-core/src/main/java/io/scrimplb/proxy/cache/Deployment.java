@@ -16,25 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when an application's cached responses are dropped: when its definition or the set of its instances
- * changes. They are kept when the last instance goes away. Immutable.
+ * changes. They are kept when the last instance goes away, and when the same ones return. Immutable.
  */
 public final class Deployment {
-    /** What tells one running copy of the application from the next. */
+    /** What tells one copy of the application from the next. Its member does not, because a backend may restart by itself. */
     private record Instance(
-            String member,
-            InetSocketAddress address,
-            String name,
-            String version,
-            Optional<LocalContent> content,
-            String instance) {
+            InetSocketAddress address, String name, String version, Optional<LocalContent> content, String instance) {
         static Instance of(EndpointSpec endpoint) {
             return new Instance(
-                    endpoint.member(),
-                    endpoint.address(),
-                    endpoint.name(),
-                    endpoint.version(),
-                    endpoint.content(),
-                    endpoint.instance());
+                    endpoint.address(), endpoint.name(), endpoint.version(), endpoint.content(), endpoint.instance());
         }
     }
 
@@ -72,7 +62,7 @@ public final class Deployment {
         List<Object> definition = definition(spec);
         boolean isAway = instances.isEmpty();
         if (before != null && definition.equals(before.definition) && (isAway || instances.equals(before.instances))) {
-            return new Deployment(before.cache, definition, instances, isAway ? before.balancer : balancer);
+            return isAway ? before : new Deployment(before.cache, definition, instances, balancer);
         }
         return new Deployment(new ApplicationCache(store), definition, instances, isAway ? null : balancer);
     }

@@ -4,7 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class Fill {
     /** An overflowing body pauses while a reader is this far behind. */
     public static final int WINDOW_BYTES = 128 * 1024;
+
+    /** How long requests wait for the head of a response before they try something else. */
+    public static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int BLOCK_BYTES = 16 * 1024;
     private static final byte[] EMPTY = {};
@@ -70,6 +75,8 @@ public final class Fill {
     private final ObjectStore store;
     private final CacheRequest request;
     private final long beganNanos;
+    private final long wantedNanos;
+    private final long overdueNanos;
 
     /** Identifies the object among the fills for its URL. Null if other requests cannot share this fill. */
     private final @Nullable String object;
@@ -89,7 +96,15 @@ public final class Fill {
     /** Null once the body overflows. */
     private BodyCursor.@Nullable Block first = last;
 
-    Fill(ObjectStore store, CacheRequest request, @Nullable String object, long beganNanos) {
+    /** @param overdue the fills for the same object that are still running, although they take no more readers */
+    Fill(ObjectStore store, CacheRequest request, @Nullable String object, long beganNanos, List<Fill> overdue) {
+        // Each further fetch is given more time, so that a slow application gets only a few.
+        this.overdueNanos = beganNanos + PATIENCE_NANOS * (1 + overdue.size());
+        this.wantedNanos = beganNanos
+                - overdue.stream()
+                        .mapToLong(fill -> beganNanos - fill.beganNanos)
+                        .max()
+                        .orElse(0);
         this.store = store;
         this.request = request;
         this.object = object;
@@ -110,13 +125,31 @@ public final class Fill {
         return beganNanos;
     }
 
-    /**
-     * Returns whether a new request for an object should read this fill. A body of unknown length may be an endless stream, so it
-     * takes new readers only while it is fresh.
-     */
-    boolean fetches(String wanted, long nowNanos) {
+    /** Returns when the oldest fetch for this object began that was still unanswered when this one began. */
+    public long wantedNanos() {
+        return wantedNanos;
+    }
+
+    /** Returns whether the head has taken so long that the request may be a long poll, or lost. */
+    public boolean isOverdue(long nowNanos) {
+        return response == null && nowNanos - overdueNanos >= 0;
+    }
+
+    boolean fetches(String wanted) {
+        return wanted.equals(object);
+    }
+
+    /** A body of unknown length may be an endless stream, so it takes new readers only while it is fresh. */
+    boolean takesReaders(long nowNanos) {
         StoredResponse known = response;
-        return wanted.equals(object) && (known == null || known.lifetime().isFresh(nowNanos) || known.length() >= 0);
+        return known == null
+                ? !isOverdue(nowNanos)
+                : known.length() >= 0 || known.lifetime().isFresh(nowNanos);
+    }
+
+    /** Returns how much of the body has arrived. */
+    public synchronized long length() {
+        return length;
     }
 
     /**

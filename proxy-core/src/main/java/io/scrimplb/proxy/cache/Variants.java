@@ -66,7 +66,9 @@ public record Variants(
      *
      * @param maxBytes the size beyond which older responses make room
      */
-    Variants with(StoredResponse added, CacheRequest fetchedBy, long maxBytes) {
+    Variants with(StoredResponse fetched, CacheRequest fetchedBy, long maxBytes) {
+        // An application may name a header in Vary, or show by its response that it matters, for only some requests.
+        var added = new StoredResponse(fetched.head().varyingAlsoWith(vary(), fetchedBy), fetched.body());
         StoredHead.Audience audience = added.head().audience();
         List<StoredResponse> kept = new ArrayList<>(List.of(added));
         responses.stream()

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * the leader, which then sets the pace. Confined to the leader's event loop.
  */
 final class CacheFetch extends AbstractSweepable implements ClientStream {
-    /** How long a response that will be stored is still fetched after its last reader has left. */
-    private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** How long a refresh that nobody waits for may take for its head, and again for its body. */
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /** How long a reader of an overflowing body may read nothing while it keeps other readers waiting. */
     private static final long LAGGARD_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -113,7 +113,8 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     private boolean isRefresh;
 
     private long receivedBytes;
-    private long wantedNanos;
+
+    private long phaseNanos;
     private long flowingNanos;
 
     CacheFetch(Exchange.Pool exchanges, Target target, Fill fill, Leader leader, @Nullable StoredResponse old) {
@@ -133,19 +134,18 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
      * Sends the request.
      *
      * @param isShared whether other requests may wait for the response
-     * @param expectsPass whether the response will probably not be stored. The client's conditions are then kept
      */
-    void start(Exchange ofLeader, boolean isShared, boolean expectsPass) {
+    void start(Exchange ofLeader, boolean isShared) {
         List<HeaderEdit> conditions = new ArrayList<>();
-        if (target.request.fetchesAll() && !expectsPass) {
-            List<HeaderEdit> validators = old == null ? List.of() : old.head().validators();
+        if (old != null && target.request.fetchesAll()) {
+            List<HeaderEdit> validators = old.head().validators();
             validates = !validators.isEmpty();
             conditions.addAll(WITHOUT_CONDITIONS);
             conditions.addAll(validators);
         }
         isRefresh = isShared && old != null;
-        wantedNanos = loop.now();
-        flowingNanos = wantedNanos;
+        phaseNanos = loop.now();
+        flowingNanos = phaseNanos;
         if (old != null) {
             old.body().pin(loop);
         }
@@ -196,12 +196,11 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
     }
 
     private boolean isWanted(long nowNanos) {
-        if (fill.hasReaders()) {
-            wantedNanos = nowNanos;
-        }
+        // The first refresh has the application's own timeout, so that even a very slow page is renewed.
+        boolean isFirst = phase == Phase.WAITING && fill.wantedNanos() == fill.beganNanos();
+        boolean hasTime = isFirst || nowNanos - phaseNanos < REFRESH_NANOS;
         return switch (phase) {
-            case WAITING -> isRefresh || fill.hasReaders();
-            case STORING -> fill.hasReaders() || (!fill.isOverflowing() && nowNanos - wantedNanos < LINGER_NANOS);
+            case WAITING, STORING -> fill.hasReaders() || (isRefresh && hasTime && !fill.isOverflowing());
             case PASSING -> leader != null;
             case FINISHED -> fill.isComplete();
         };
@@ -243,6 +242,7 @@ final class CacheFetch extends AbstractSweepable implements ClientStream {
         long length = body.done() ? 0 : head.lines.contentLength;
         if (verdict instanceof StoragePolicy.Store store && fill.begin(new StoredResponse(store.head(), length))) {
             phase = Phase.STORING;
+            phaseNanos = loop.now();
             giveEditsToLeader(facts, ONLY_FOR_LEADER);
             return;
         }

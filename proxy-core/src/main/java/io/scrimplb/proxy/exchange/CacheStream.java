@@ -10,6 +10,7 @@ import io.scrimplb.proxy.cache.StoredResponse;
 import io.scrimplb.proxy.cache.Variants;
 import io.scrimplb.proxy.cache.policy.Answer;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
+import io.scrimplb.proxy.cache.policy.StoredHead;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.LocalReply;
@@ -35,10 +36,13 @@ import org.jspecify.annotations.Nullable;
  * piece is answered at once, because that is the common case and cannot wait for anything.
  */
 final class CacheStream implements CacheFetch.Leader {
-    /** How long a request waits for a refresh before it takes the old copy. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** How long a request that may be personal waits for another one, unless the URL is known to be public. */
+    private static final long PERSONAL_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A request may wait for one fetch that turns out to be another variant, and then for one of its own variant. */
+    /** A body of unknown length that grows by less between two sweeps is a slow page, rather than a large download. */
+    private static final int TRICKLE_BYTES = 32 * 1024;
+
+    /** A request may wait for a second fetch if the first one is overdue, or turns out to be another variant. */
     private static final int MAX_WAITS = 2;
 
     /** The status that stands for an application which does not answer. */
@@ -77,6 +81,12 @@ final class CacheStream implements CacheFetch.Leader {
     private @Nullable BodyCursor cursor;
 
     private int waitsLeft = MAX_WAITS;
+    private long waitsSinceNanos;
+
+    /** The length of the fill at the last sweep, or -1; and whether it had hardly grown since the sweep before. */
+    private long sweptBytes = -1;
+
+    private boolean trickles;
     private boolean isPassing;
     private boolean clientReads = true;
 
@@ -179,24 +189,27 @@ final class CacheStream implements CacheFetch.Leader {
         if (latest.endpoints().isEmpty() && chooseLastCopy(AWAY)) {
             return;
         }
-        // Without an endpoint, each request waits in the application's queue, as it would without a cache.
+        // With nothing stored, only the application can answer a condition. Without an endpoint, each request waits in
+        // the
+        // application's queue, as it would without a cache.
+        boolean expectsPass = old == null && (variants.lastPass(request) != null || request.hasConditions());
         boolean mayShare = request.fetchesAll()
                 && waitsLeft > 0
+                && !expectsPass
                 && !latest.endpoints().isEmpty()
-                && (old == null
-                        ? variants.lastPass(request) == null
-                        : !old.lifetime().isZero());
+                && (old == null || !old.lifetime().isZero());
         Fill fill = cache.fillFor(request, mayShare, now());
         waitsLeft--;
+        waitsSinceNanos = now();
         reader = fill.join(this::wake);
         if (reader == null) {
             wake();
             return;
         }
         if (fill.isFetchedBy(request)) {
-            boolean expectsPass = old == null && variants.lastPass(request) != null;
+
             fetch = new CacheFetch(exchanges, target, fill, this, old);
-            fetch.start(Objects.requireNonNull(exchange), mayShare, expectsPass);
+            fetch.start(Objects.requireNonNull(exchange), mayShare);
         }
         Fill.Reader waiting = reader;
         if (waiting != null && chosen == null) {
@@ -216,16 +229,19 @@ final class CacheStream implements CacheFetch.Leader {
                 fetchAlone();
             }
         } else if (response == null) {
-            chooseOldCopy(fill, leads);
+            awaitHead(fill, leads);
         } else if (!leads && !response.head().audience().includes(request)) {
             lookUpAgain();
         } else if (!leads && response.lifetime().isZero()) {
             fetchAlone();
-        } else if (!response.isComplete()) {
+        } else if (response.isComplete()) {
+            choose(response, leads ? CacheOutcome.REVALIDATED : CacheOutcome.COLLAPSED);
+        } else if (!leads && fill.isOverflowing()) {
+            fetchAlone();
+        } else if (leads || response.length() >= 0 || fill.isComplete() || trickles) {
+            // Otherwise the body may still overflow, and its readers would then have to keep pace with each other.
             chosen = response;
             outcome = leads ? CacheOutcome.STORED : CacheOutcome.COLLAPSED;
-        } else {
-            choose(response, leads ? CacheOutcome.REVALIDATED : CacheOutcome.COLLAPSED);
         }
     }
 
@@ -235,23 +251,37 @@ final class CacheStream implements CacheFetch.Leader {
     }
 
     private void lookUpAgain() {
+        sweptBytes = -1;
+        trickles = false;
         leaveFill();
         wake();
     }
 
-    /** Takes the old copy instead of waiting for its refresh, if the rules allow that. */
-    private void chooseOldCopy(Fill refresh, boolean leads) {
-        StoredResponse old = cache.variants(request.url()).findLastCopy(request, now());
-        if (old == null) {
-            return;
-        }
-        if (latestUpstream().isAway()) {
+    /** Stops waiting for a fetch if there is another response, or if the fetch takes too long. */
+    private void awaitHead(Fill fill, boolean leads) {
+        Variants variants = cache.variants(request.url());
+        StoredResponse stored = variants.find(request);
+        StoredResponse old = variants.findLastCopy(request, now());
+        if (stored != null && stored.lifetime().isFresh(now())) {
+            choose(stored, CacheOutcome.HIT);
+        } else if (old != null && latestUpstream().isAway()) {
             choose(old, CacheOutcome.LAST_COPY);
-        } else if (old.lifetime().allowsBackgroundRefresh(now())
-                || (!leads && old.lifetime().coversRefresh(now()))
-                || now() - refresh.beganNanos() >= PATIENCE_NANOS) {
+        } else if (old != null && coversWait(old.lifetime(), fill, leads)) {
             choose(old, CacheOutcome.STALE);
+        } else if (!leads
+                && stored == null
+                && request.isPersonal()
+                && now() - waitsSinceNanos >= PERSONAL_PATIENCE_NANOS) {
+            fetchAlone();
+        } else if (!leads && (fill.isOverdue(now()) || (stored == null && variants.lastPass(request) != null))) {
+            lookUpAgain();
         }
+    }
+
+    private boolean coversWait(StoredHead.Lifetime old, Fill refresh, boolean leads) {
+        return old.allowsBackgroundRefresh(now())
+                || (!leads && old.coversRefresh(now()))
+                || now() - refresh.wantedNanos() >= Fill.PATIENCE_NANOS;
     }
 
     /** The copy is looked up anew, so that maintenance, a deploy or a purge during the wait comes first. */
@@ -439,6 +469,9 @@ final class CacheStream implements CacheFetch.Leader {
     @Override
     public void sweep() {
         if (exchange != null && reader != null && cursor == null) {
+            long bytes = reader.fill().response() == null ? -1 : reader.fill().length();
+            trickles = sweptBytes >= 0 && bytes - sweptBytes < TRICKLE_BYTES;
+            sweptBytes = bytes;
             exchange.markProgress();
             wake();
         }

@@ -53,6 +53,7 @@ public final class RequestPreview extends FilteredRequest {
     private @Nullable Route route;
     private @Nullable LocalReply reply;
     private boolean hasResponder;
+    private int cachedStatus;
     private @Nullable RewrittenTarget rewritten;
 
     /** The effects of all filters so far, as the cache would see them. */
@@ -145,10 +146,11 @@ public final class RequestPreview extends FilteredRequest {
     private void askCache(Upstream upstream) {
         facts.rewritten = rewritten;
         var sender = new CacheGate.Sender(listener, secure, trusted(), false);
-        String effect = CachePreview.describe(head, facts, sender, view(), upstream, snapshot, nowNanos);
+        CachePreview.Effect effect = CachePreview.describe(head, facts, sender, view(), upstream, snapshot, nowNanos);
+        cachedStatus = effect.status();
         filters.removeIf(filter -> filter.name().equals(CACHE));
         filters.add(new PassedFilter(
-                CACHE, true, null, HeaderEdits.ofRequest(), HeaderEdits.ofResponse(), List.of(effect), false));
+                CACHE, true, null, HeaderEdits.ofRequest(), HeaderEdits.ofResponse(), List.of(effect.text()), false));
     }
 
     private boolean passes(@Nullable FilterChain chain, boolean ofRoute) {
@@ -193,6 +195,11 @@ public final class RequestPreview extends FilteredRequest {
     /** Returns the reply that the proxy would generate, or null if the request would be forwarded. */
     public @Nullable LocalReply reply() {
         return reply;
+    }
+
+    /** Returns the status with which the cache would answer, or 0 if it would not. */
+    public int cachedStatus() {
+        return cachedStatus;
     }
 
     /** Whether a responder would answer in place of an endpoint. */

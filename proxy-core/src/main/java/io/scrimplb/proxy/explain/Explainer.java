@@ -176,6 +176,9 @@ public final class Explainer {
                 steps.advise(listeners.elsewhere(request));
             }
         }
+        if (preview.cachedStatus() != 0) {
+            steps.endInCache(preview.cachedStatus());
+        }
         if (reply == null && preview.hasResponder()) {
             steps.end(Fate.Kind.FORWARDED, "to a responder inside the load balancer");
         } else if (route != null) {

@@ -22,7 +22,7 @@ public enum CacheOutcome {
     NO_LIFETIME(Kind.NOT_STORED, "the response states no lifetime"),
     STATUS(Kind.NOT_STORED, "responses with this status are not stored"),
     VARY(Kind.NOT_STORED, "Vary says that the response differs for each request"),
-    STREAM(Kind.NOT_STORED, "the response is a stream of events, or has trailers"),
+    STREAM(Kind.NOT_STORED, "the response is a stream, or has trailers"),
     TOO_LARGE(Kind.NOT_STORED, "the response is too large for the memory that the cache has now"),
     OTHER_VERSION(Kind.NOT_STORED, "another version of the application stood in"),
     FAILED(Kind.NOT_STORED, "the application did not answer");

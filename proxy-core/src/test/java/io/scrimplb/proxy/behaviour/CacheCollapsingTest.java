@@ -144,6 +144,63 @@ final class CacheCollapsingTest {
     }
 
     @Test
+    void aLostRequestIsFollowedByOneMoreAndNotByTheCrowd() throws Exception {
+        application = EndpointExchange::discardUntilClosed;
+        List<RawClient> visitors = crowd();
+        answerLater(exchange -> exchange.send(200, "page"));
+
+        proxy.step(Duration.ofSeconds(5));
+        await().until(() -> arrived.get() == 2);
+        steps.release();
+        for (RawClient visitor : visitors) {
+            assertThat(visitor.response().text()).isEqualTo("page");
+        }
+        assertThat(arrived).hasValue(2);
+    }
+
+    @Test
+    void oneUsersLongPollHoldsUpOtherUsersForOnlyASecond() throws Exception {
+        application = EndpointExchange::discardUntilClosed;
+        List<RawClient> users = crowd(user -> "Cookie: " + user);
+        application = exchange -> exchange.send(200, exchange.head().value("Cookie"));
+
+        proxy.step(Duration.ofSeconds(1));
+        for (int user = 1; user < VISITORS; user++) {
+            assertThat(users.get(user).response().text()).isEqualTo("" + user);
+        }
+    }
+
+    @Test
+    void aPageThawsWhenItsApplicationStopsHanging() throws Exception {
+        application = exchange -> exchange.send(200, "old");
+        ask().response();
+        proxy.advance(Duration.ofSeconds(6));
+        application = EndpointExchange::discardUntilClosed;
+        RawClient leader = ask();
+        await().until(() -> arrived.get() == 2);
+        proxy.step(Duration.ofSeconds(5));
+        assertThat(leader.response().text()).isEqualTo("old");
+
+        application = exchange -> exchange.send(200, "new");
+        await().until(() -> ask().response().text().equals("new"));
+    }
+
+    @Test
+    void aClientWhoPausesALargeDownloadHoldsUpNobody() throws Exception {
+        byte[] large = new byte[24 << 20];
+        answerLater(exchange -> {
+            exchange.raw(CHUNKED + Integer.toHexString(large.length) + "\r\n");
+            exchange.out().write(large);
+            exchange.raw("\r\n0\r\n\r\n");
+        });
+        List<RawClient> visitors = crowd();
+        steps.release(VISITORS);
+
+        assertThat(visitors.get(1).response().body()).hasSameSizeAs(large);
+        assertThat(visitors.get(0).response().body()).hasSameSizeAs(large);
+    }
+
+    @Test
     void visitorsOfAPersonalPageWaitForEachOtherOnlyOnce() throws Exception {
         answerLater(exchange -> exchange.send(200, exchange.head().value("User-Agent"), "Set-Cookie: a=1"));
         List<RawClient> visitors = crowd();
@@ -277,6 +334,7 @@ final class CacheCollapsingTest {
         byte[] large = new byte[24 << 20];
         answerLater(exchange -> {
             exchange.raw(CHUNKED + Integer.toHexString(large.length) + "\r\n");
+            steps.acquireUninterruptibly();
             exchange.out().write(large);
             exchange.raw("\r\n0\r\n\r\n");
         });
@@ -289,6 +347,7 @@ final class CacheCollapsingTest {
         new Thread(fast).start();
 
         ReceivedBody slow = visitors.get(1).body("GET", visitors.get(1).responseHead());
+        steps.release();
         for (int piece = 0; piece < 24; piece++) {
             assertThat(slow.readNBytes(1 << 20)).hasSize(1 << 20);
             proxy.step(Duration.ofSeconds(5));

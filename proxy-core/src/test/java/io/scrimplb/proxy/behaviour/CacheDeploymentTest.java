@@ -212,9 +212,26 @@ final class CacheDeploymentTest {
         assertThat(get("/").text()).as("another weight").isEqualTo("blue1");
 
         proxy.swap(site());
-        proxy.swap(site(blue));
+        proxy.swap(site(upstream(new EndpointSpec("restarted member", blue.address(), 100, false))));
+        assertThat(get("/").text()).as("its backend has restarted").isEqualTo("blue1");
+        UpstreamSpec recreated = upstream(new EndpointSpec(
+                "member",
+                blue.address(),
+                100,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                "second"));
+        proxy.swap(site(recreated));
         assertThat(get("/").text()).as("re-created at its address").isEqualTo("blue2");
-        proxy.swap(site(blue).filters(CompressSpec.OFF));
+        proxy.swap(site(recreated).filters(CompressSpec.OFF));
         assertThat(get("/").text()).as("another filter").isEqualTo("blue3");
         assertThat(proxy.server().traffic().cacheUsage().get("app").objects()).isOne();
     }
@@ -275,7 +292,8 @@ final class CacheDeploymentTest {
         get("/?private");
         proxy.advance(Duration.ofSeconds(2));
 
-        assertThat(explain("/")).contains("answers with a copy that is 2 s old, and fresh for another 3 s");
+        assertThat(explain("/"))
+                .contains("answers with a copy that is 2 s old, and fresh for another 3 s", "200 from its cache");
         assertThat(explain("/?private")).contains("not stored, because Cache-Control says private or no-store");
         assertThat(explain("/new")).contains("has no copy for this request");
     }

@@ -308,6 +308,20 @@ class CacheTest {
     }
 
     @Test
+    void aClientWithoutCompressionDoesNotTurnItOffForOthers() throws Exception {
+        application = exchange -> exchange.send(
+                200, "page", exchange.head().has("Accept-Encoding") ? "Content-Encoding: gzip" : "X-Plain: 1");
+        start(FIVE_SECONDS);
+
+        for (int round = 0; round < 2; round++) {
+            assertThat(get("/", "Accept-Encoding: gzip").head().has("Content-Encoding"))
+                    .isTrue();
+            assertThat(get("/").head().has("Content-Encoding")).isFalse();
+        }
+        assertThat(received).hasSize(2);
+    }
+
+    @Test
     void aFilterCanStateWhatAPageVariesWith() throws Exception {
         application = exchange -> exchange.send(200, exchange.head().value("Accept-Language"));
         var vary = new HeaderEditSpec(Map.of("Vary", "Accept-Language"), Map.of(), List.of());
@@ -325,9 +339,11 @@ class CacheTest {
         application = exchange -> exchange.send(200, TEXT, MINUTE, "ETag: \"1\"", "Last-Modified: " + modified);
         start(CacheSpec.ON);
 
+        get("/", "If-None-Match: \"0\"");
+        assertThat(received.get(0).all("If-None-Match"))
+                .as("with nothing stored")
+                .containsExactly("\"0\"");
         assertThat(get("/", "If-None-Match: \"0\", W/\"1\"").status()).isEqualTo(304);
-        assertThat(received.get(0).has("If-None-Match")).isFalse();
-        proxy.awaitNothingInFlight();
         assertThat(get("/", "If-Modified-Since: " + modified).status()).isEqualTo(304);
         assertThat(get("/", "If-None-Match: \"0\"", "If-Modified-Since: " + modified)
                         .text())

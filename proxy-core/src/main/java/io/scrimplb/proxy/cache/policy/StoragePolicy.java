@@ -36,6 +36,9 @@ public final class StoragePolicy {
     private static final Pattern NEGOTIATED_TYPE =
             Pattern.compile("(?i)(application|text)/([^;]*\\+)?(json|xml)|image/(webp|avif|jxl)");
 
+    private static final List<String> STREAM_TYPES = List.of(
+            "text/event-stream", "multipart/x-mixed-replace", "application/x-ndjson", "application/stream+json");
+
     private static final Set<Integer> SUCCESSFUL = Set.of(200, 203, 204);
 
     /**
@@ -187,7 +190,10 @@ public final class StoragePolicy {
             return CacheOutcome.STATUS;
         }
         String type = joined("Content-Type").toLowerCase(Locale.ROOT);
-        if (has("Trailer") || type.startsWith("text/event-stream") || type.startsWith("multipart/x-mixed-replace")) {
+        // X-Accel-Buffering is how applications announce a stream to nginx.
+        if (has("Trailer")
+                || STREAM_TYPES.stream().anyMatch(type::startsWith)
+                || joined("X-Accel-Buffering").equals("no")) {
             return CacheOutcome.STREAM;
         }
         return VaryHeader.isUnmatchable(vary) ? CacheOutcome.VARY : null;

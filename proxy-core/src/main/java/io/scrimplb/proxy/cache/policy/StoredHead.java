@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The head of a stored response, with the rules for reusing it. Times are values of a monotonic clock in nanoseconds.
@@ -127,6 +128,20 @@ public record StoredHead(
             header("Last-Modified").ifPresent(time -> conditions.add(HeaderEdit.set("If-Modified-Since", time)));
         }
         return conditions;
+    }
+
+    /** Returns this head for only those requests that also agree with its own request in the named headers. */
+    public StoredHead varyingAlsoWith(List<String> names, CacheRequest own) {
+        List<String> all = Stream.concat(audience.vary.stream(), names.stream())
+                .distinct()
+                .sorted()
+                .toList();
+        return new StoredHead(
+                status,
+                statusLine,
+                headers,
+                new Audience(audience.selector, all, own.variant(all), audience.isShared),
+                lifetime);
     }
 
     public StoredHead withLifetime(Lifetime other) {
