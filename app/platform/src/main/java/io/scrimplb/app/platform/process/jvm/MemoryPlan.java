@@ -51,6 +51,9 @@ public record MemoryPlan(
     /** This much heap is never part of the reserve. It fits into {@link #OPTIMIZING_FROM} even under floods. */
     private static final long UNRESERVED_HEAP_BYTES = 72 * MB;
 
+    /** The JVM fills even the reserve with garbage during a flood, so a larger one would exceed the limit. */
+    private static final long MOST_RESERVE_BYTES = 8 * MB;
+
     /** Options that restrict the JVM to the C1 compiler and make C1 inline more than usual. */
     private static final List<String> QUICK = List.of(
             "-XX:TieredStopAtLevel=1",
@@ -156,8 +159,10 @@ public record MemoryPlan(
         long heap = Math.max(needs.leastHeap(), rest - bufferShare);
         long besideCompiler = wholeMegabytes(limit) - needs.fixed() - OPTIMIZING_BYTES;
         long largeBuffers = wholeMegabytes(Math.max(LONG_LINE_BUFFER_BYTES, besideCompiler / 4));
-        long reserve = Math.max(0, heap - Math.max(UNRESERVED_HEAP_BYTES, besideCompiler - largeBuffers));
-        return new MemoryPlan(heap, optimizing ? largeBuffers : bufferShare, needs.young(), optimizing, 0, reserve);
+        long unreserved = Math.min(heap, Math.max(UNRESERVED_HEAP_BYTES, besideCompiler - largeBuffers));
+        long reserve = Math.min(MOST_RESERVE_BYTES, heap - unreserved);
+        return new MemoryPlan(
+                unreserved + reserve, optimizing ? largeBuffers : bufferShare, needs.young(), optimizing, 0, reserve);
     }
 
     /** Creates a plan based on the memory of the machine or container in which this process runs. */

@@ -21,8 +21,8 @@ class MemoryPlanTest {
     @CsvSource({
         "104, 24, 8, false, 0",
         "128, 42, 14, false, 0",
-        "192, 90, 40, true, 18",
-        "256, 138, 42, true, 12",
+        "192, 80, 40, true, 8",
+        "256, 134, 42, true, 8",
         "512, 318, 106, true, 0",
         "1024, 702, 234, true, 0"
     })
@@ -74,7 +74,7 @@ class MemoryPlanTest {
         MemoryPlan service = MemoryPlan.ofSystem(Role.LOAD_BALANCER, OptionalLong.empty(), 512 * MB, root);
 
         assertThat(container.options()).contains("-Xmx222m");
-        assertThat(service.options()).contains("-Xmx90m", "-Dscrimp.socket-bytes=" + 144 * MB);
+        assertThat(service.options()).contains("-Xmx80m", "-Dscrimp.socket-bytes=" + 144 * MB);
     }
 
     @Test
@@ -102,7 +102,7 @@ class MemoryPlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"192, 128, 42, 42", "192, 160, 54, 32", "192, 192, 54, 32", "192, 1024, 54, 32", "256, 256, 90, 42"})
+    @CsvSource({"192, 128, 42, 42", "192, 160, 54, 32", "192, 192, 54, 32", "192, 1024, 54, 32", "256, 256, 80, 42"})
     void aConfiguredLimitLeavesAQuarterOfTheContainerForSockets(long container, long limit, long heap, long sockets) {
         MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), container * MB);
 
