@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when an application's cached responses are dropped: when its definition or the set of its instances
- * changes. They are kept when the last instance goes away, and when the same ones return. Immutable.
+ * changes. They are kept when the last instance goes away, and when its backend restarts. Immutable.
  */
 public final class Deployment {
     /** What tells one copy of the application from the next. Its member does not, because a backend may restart by itself. */
@@ -32,13 +32,25 @@ public final class Deployment {
     private final List<Object> definition;
 
     private final Set<Instance> instances;
+
+    /** The members that last announced the instances, and whether the instances have gone since. */
+    private final Set<String> members;
+
+    private final boolean isAway;
     private final @Nullable Balancer balancer;
 
     private Deployment(
-            ApplicationCache cache, List<Object> definition, Set<Instance> instances, @Nullable Balancer balancer) {
+            ApplicationCache cache,
+            List<Object> definition,
+            Set<Instance> instances,
+            Set<String> members,
+            boolean isAway,
+            @Nullable Balancer balancer) {
         this.cache = cache;
         this.definition = definition;
         this.instances = instances;
+        this.members = members;
+        this.isAway = isAway;
         this.balancer = balancer;
     }
 
@@ -60,11 +72,22 @@ public final class Deployment {
                 .map(Instance::of)
                 .collect(Collectors.toSet());
         List<Object> definition = definition(spec);
+        Set<String> members =
+                spec.endpoints().stream().map(EndpointSpec::member).collect(Collectors.toSet());
         boolean isAway = instances.isEmpty();
-        if (before != null && definition.equals(before.definition) && (isAway || instances.equals(before.instances))) {
-            return isAway ? before : new Deployment(before.cache, definition, instances, balancer);
+        if (before != null && definition.equals(before.definition)) {
+            if (isAway) {
+                return new Deployment(
+                        before.cache, definition, before.instances, before.members, true, before.balancer);
+            }
+            // An instance that returns has been restarted, unless it is its backend that is new.
+            boolean isRestarted = before.isAway && members.equals(before.members);
+            if (instances.equals(before.instances) && !isRestarted) {
+                return new Deployment(before.cache, definition, instances, members, false, balancer);
+            }
         }
-        return new Deployment(new ApplicationCache(store), definition, instances, isAway ? null : balancer);
+        return new Deployment(
+                new ApplicationCache(store), definition, instances, members, isAway, isAway ? null : balancer);
     }
 
     /** The addresses in an external list change by themselves, and are checked before the cache anyway. */

@@ -7,7 +7,6 @@ import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -73,7 +72,7 @@ public final class ObjectStore {
 
     private final MemoryBudget budget;
     private final LongSupplier clock;
-    private final AtomicLong pinnedBytes = new AtomicLong();
+
     private volatile @Nullable Cache<Key, Value> objects;
     private volatile long capacityBytes;
 
@@ -180,7 +179,7 @@ public final class ObjectStore {
     public synchronized boolean reserve(long bytes, long bodyBytes) {
         long limit = budget.sharedHeapLimit();
         if (fetchedBytes + bytes > limit / FETCHED_PART
-                || (bodyBytes > MEDIUM_BYTES && pinnedBytes.get() > limit / PINNED_PART)) {
+                || (bodyBytes > MEDIUM_BYTES && budget.pinnedBytes() > limit / PINNED_PART)) {
             return false;
         }
         addFetched(bytes);
@@ -212,7 +211,7 @@ public final class ObjectStore {
 
         @Override
         public void addPinned(long bytes) {
-            pinnedBytes.addAndGet(bytes);
+            budget.addPinned(bytes);
         }
     }
 }

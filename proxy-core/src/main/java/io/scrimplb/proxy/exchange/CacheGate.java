@@ -3,11 +3,14 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
+import io.scrimplb.proxy.cache.ApplicationCache;
 import io.scrimplb.proxy.cache.Deployment;
 import io.scrimplb.proxy.cache.policy.CacheRequest;
 import io.scrimplb.proxy.cache.policy.StoragePolicy;
+import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.http.ScriptContext;
@@ -44,28 +47,38 @@ public final class CacheGate implements Exchange.Interceptor {
         if (deployment == null || facts.responder != null) {
             return null;
         }
+        if (CacheRequest.isUnsafe(head)) {
+            facts.pipeline(exchanges.resources())
+                    .add(response -> invalidate(deployment.cache(), exchange.routedHead(), response));
+        }
+        if (!Objects.requireNonNull(facts.cache).on()) {
+            return null;
+        }
+        if (!CacheRequest.isPlainRead(head)) {
+            CacheStatus.reportBypass(facts, CacheOutcome.METHOD);
+            return null;
+        }
         ClientStream client = exchange.client();
         RequestView view = new BalancedRequest(head, client.peer().inet(), exchange.proxies());
         var sender =
                 new Sender(client.listener(), client.peer().secure(), exchange.isTrusted(), client.bound() != null);
         Set<String> versions = versions(deployment, client.listener(), view);
         CacheRequest request = describe(head, facts, sender, view, versions, exchange.snapshot());
-        if (request.isUnsafe()) {
-            // Many pages answer anybody's POST as if it were a GET.
-            boolean keepsLastCopy = head.methodIs("POST");
-            facts.pipeline(exchanges.resources())
-                    .add(response -> StoragePolicy.invalidatedUrls(request.url(), response.status(), response.headers())
-                            .forEach(url -> deployment.cache().invalidate(url, keepsLastCopy)));
-        }
-        if (!Objects.requireNonNull(facts.cache).on()) {
-            return null;
-        }
         CacheOutcome refusal = refusal(request, facts);
         if (refusal != null) {
             CacheStatus.reportBypass(facts, refusal);
             return null;
         }
         return CacheStream.open(exchanges, exchange, new CacheFetch.Target(deployment.cache(), request, versions));
+    }
+
+    private static void invalidate(ApplicationCache cache, RequestHead head, ResponseStage.Response response) {
+        // Many pages answer anybody's POST as if it were a GET.
+        boolean keepsLastCopy = head.methodIs("POST");
+        for (String url :
+                StoragePolicy.invalidatedUrls(CacheRequest.urlOf(head), response.status(), response.headers())) {
+            cache.invalidate(url, keepsLastCopy);
+        }
     }
 
     /**
@@ -125,14 +138,19 @@ public final class CacheGate implements Exchange.Interceptor {
                 sender.isTrusted ? ClientAddresses.text(view.client()) : null,
                 hasLogin,
                 snapshot.trust().identityHeaders(),
-                Objects.requireNonNull(facts.cache).lifetime());
-        CacheRequest request = new CacheRequest(head, facts.requestEdits, context);
-        for (int i = 0; i < facts.responseEdits.count(); i++) {
-            if (facts.responseEdits.get(i).name().equals("vary")) {
-                request.addToKey(facts.responseEdits.get(i).value());
+                Objects.requireNonNull(facts.cache).lifetime(),
+                addedVary(facts.responseEdits));
+        return new CacheRequest(head, facts.requestEdits, context);
+    }
+
+    private static String addedVary(HeaderEdits edits) {
+        String names = "";
+        for (int i = 0; i < edits.count(); i++) {
+            if (edits.get(i).name().equals("vary")) {
+                names += "," + edits.get(i).value();
             }
         }
-        return request;
+        return names;
     }
 
     /** Returns why a request stays out of the cache, or null. The operator can mark a page as private with a filter. */

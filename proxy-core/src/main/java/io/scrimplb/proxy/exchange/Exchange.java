@@ -493,6 +493,11 @@ public final class Exchange {
         return accounting;
     }
 
+    /** Returns a new copy of the head of a routed request. */
+    RequestHead routedHead() {
+        return url.head();
+    }
+
     boolean isTrusted() {
         return trusted;
     }

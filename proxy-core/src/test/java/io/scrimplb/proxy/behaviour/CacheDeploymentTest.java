@@ -231,8 +231,11 @@ final class CacheDeploymentTest {
                 "second"));
         proxy.swap(site(recreated));
         assertThat(get("/").text()).as("re-created at its address").isEqualTo("blue2");
+        proxy.swap(site());
+        proxy.swap(site(recreated));
+        assertThat(get("/").text()).as("stopped and started").isEqualTo("blue3");
         proxy.swap(site(recreated).filters(CompressSpec.OFF));
-        assertThat(get("/").text()).as("another filter").isEqualTo("blue3");
+        assertThat(get("/").text()).as("another filter").isEqualTo("blue4");
         assertThat(proxy.server().traffic().cacheUsage().get("app").objects()).isOne();
     }
 

@@ -35,43 +35,72 @@ public final class CacheRequest {
      * @param client the address that a trusted proxy has reported, or null if the sender is not trusted
      * @param hasLogin whether a filter, a parent load balancer or the connection has authenticated a user
      * @param lifetime the lifetime of a successful response that states none
+     * @param addedVary the value of {@code Vary} that filters add to the response; may be empty
      */
     public record Context(
-            String target, @Nullable String client, boolean hasLogin, IdentityHeaders identity, Duration lifetime) {}
+            String target,
+            @Nullable String client,
+            boolean hasLogin,
+            IdentityHeaders identity,
+            Duration lifetime,
+            String addedVary) {}
 
     private final Context context;
     private final String url;
+    private final String plainSelector;
+    private final String selector;
     private final boolean isGet;
+    private final boolean isUnmatchable;
+    private final boolean hasUnknownHeaders;
 
     private RequestHead head;
     private HeaderEdits edits;
-    private String plainSelector;
-    private String unknownHeaders = "";
+
     private int headBytes;
     private boolean hasCredentials;
     private boolean hasCookies;
     private boolean hasConditions;
-    private boolean isUnmatchable;
 
     /** @param edits the changes that filters have made to the headers */
     public CacheRequest(RequestHead head, HeaderEdits edits, Context context) {
         this.head = head;
         this.edits = edits;
         this.context = context;
-        // The application sees the host as the client has spelt it, and may repeat it in links.
-        this.url = head.text(head.authorityStart, head.authorityEnd) + head.text(head.pathStart, head.targetEnd);
+        this.url = urlOf(head);
         this.isGet = head.methodIs("GET");
-        this.plainSelector = context.target;
+        StringBuilder keyed = new StringBuilder(context.target);
+        StringBuilder unknown = new StringBuilder(0);
         this.hasCredentials = context.hasLogin;
         for (int line = 0; line < head.lines.count; line++) {
             hasCredentials |= head.lines.kind[line] == HeaderField.AUTHORIZATION;
             if (reachesApplication(line)) {
-                readLine(line);
+                readLine(line, keyed, unknown);
             }
         }
         for (int i = 0; i < edits.count(); i++) {
-            readEdit(edits.get(i));
+            readEdit(edits.get(i), keyed);
         }
+        // A filter may state what the application has left out.
+        List<String> names = context.addedVary.isEmpty() ? List.of() : VaryHeader.names(context.addedVary);
+        this.isUnmatchable = !names.isEmpty() && VaryHeader.isUnmatchable(names);
+        this.hasUnknownHeaders = !unknown.isEmpty();
+        this.plainSelector = keyed.append(variant(names)).toString();
+        this.selector = hasUnknownHeaders ? keyed.append('\n').append(unknown).toString() : plainSelector;
+    }
+
+    /** Returns the {@link #url} of a request. The application sees the host as the client has spelt it, and may repeat it in links. */
+    public static String urlOf(RequestHead head) {
+        return head.text(head.authorityStart, head.authorityEnd) + head.text(head.pathStart, head.targetEnd);
+    }
+
+    /** Returns whether the method may change the resource (RFC 9110, 9.2.1). */
+    public static boolean isUnsafe(RequestHead head) {
+        return !(head.methodIs("GET") || head.methodIs("HEAD") || head.methodIs("OPTIONS") || head.methodIs("TRACE"));
+    }
+
+    /** Returns whether a request is a GET or HEAD and nothing more. The body of a GET is no part of the key, but may be read. */
+    public static boolean isPlainRead(RequestHead head) {
+        return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.hasBody() && !head.upgrade;
     }
 
     private boolean reachesApplication(int line) {
@@ -81,7 +110,7 @@ public final class CacheRequest {
                 && !edits.drops(head.bytes, lines.nameStart[line], lines.nameEnd[line]);
     }
 
-    private void readLine(int line) {
+    private void readLine(int line, StringBuilder keyed, StringBuilder unknown) {
         HeaderLines lines = head.lines;
         int start = lines.nameStart[line];
         int end = lines.nameEnd[line];
@@ -98,8 +127,8 @@ public final class CacheRequest {
             hasCredentials |= context.identity.namesUser(head.bytes, start, end);
         }
         switch (role) {
-            case KEYED -> plainSelector += keyLine(line);
-            case UNKNOWN -> unknownHeaders += keyLine(line);
+            case KEYED -> keyed.append(keyLine(line));
+            case UNKNOWN -> unknown.append(keyLine(line));
             case CONDITION -> hasConditions = true;
             case COOKIE -> hasCookies = true;
             case ORDINARY -> {}
@@ -113,7 +142,7 @@ public final class CacheRequest {
     }
 
     /** A filter may give a header to only some clients, so every header that it sets is a part of the key. */
-    private void readEdit(HeaderEdit edit) {
+    private void readEdit(HeaderEdit edit, StringBuilder keyed) {
         String name = edit.name();
         if (edit.line().length == 0 || name.equals(TRACE_PARENT) || name.equalsIgnoreCase(ClientChain.HEADER)) {
             return;
@@ -124,15 +153,8 @@ public final class CacheRequest {
         if (role == HeaderRole.CONDITION) {
             hasConditions = true;
         } else {
-            plainSelector += "\n" + name + ":" + edit.value();
+            keyed.append('\n').append(name).append(':').append(edit.value());
         }
-    }
-
-    /** Adds the headers in a value of {@code Vary} to the key. A filter may state what the application has left out. */
-    public void addToKey(String vary) {
-        List<String> names = VaryHeader.names(vary);
-        isUnmatchable |= VaryHeader.isUnmatchable(names);
-        plainSelector += variant(names);
     }
 
     /** Makes this object independent of the head and the edits that it was made from. */
@@ -144,9 +166,9 @@ public final class CacheRequest {
         headBytes = head.bytes.length + head.lines.indexBytes();
     }
 
-    /** Returns the heap used by the parts whose size the client controls. */
+    /** Returns the heap used by the parts whose size the client controls. A fetch repeats the key and the variant. */
     public long bytes() {
-        return (long) headBytes + url.length() + plainSelector.length() + unknownHeaders.length();
+        return 2L * (headBytes + selector.length()) + url.length() + plainSelector.length();
     }
 
     /** Returns whether the request has a range or a condition, so that an {@link Answer} may apply. */
@@ -165,7 +187,7 @@ public final class CacheRequest {
 
     /** Returns the rest of the key under which this request stores a response. */
     public String selector() {
-        return unknownHeaders.isEmpty() ? plainSelector : plainSelector + "\n" + unknownHeaders;
+        return selector;
     }
 
     /** Returns the selector that this request would have without its unknown headers. */
@@ -179,8 +201,7 @@ public final class CacheRequest {
 
     /** Returns why the request neither gets nor stores a response, or null if it may use the cache. */
     public @Nullable CacheOutcome refusal() {
-        // The body of a GET is not a part of the key, but some applications read it.
-        if (!(isGet || head.methodIs("HEAD")) || head.hasBody() || head.upgrade) {
+        if (!isPlainRead(head)) {
             return CacheOutcome.METHOD;
         }
         // Section 3.5 would allow a public response, but frameworks send "public" too readily.
@@ -213,14 +234,9 @@ public final class CacheRequest {
         return isGet;
     }
 
-    /** Returns whether the method may change the resource (RFC 9110, 9.2.1). */
-    public boolean isUnsafe() {
-        return !(isGet || head.methodIs("HEAD") || head.methodIs("OPTIONS") || head.methodIs("TRACE"));
-    }
-
     /** Returns whether the request may come from a user whom the application knows. */
     public boolean isPersonal() {
-        return hasCookies || !unknownHeaders.isEmpty();
+        return hasCookies || hasUnknownHeaders;
     }
 
     /** Returns why a {@linkplain #isPersonal personal} request cannot use a response that is not marked as shared. */

@@ -51,6 +51,7 @@ public final class MemoryBudget {
     private final long bufferBytes;
     private final long socketBytes;
     private final AtomicLong[] used = {new AtomicLong(), new AtomicLong(), new AtomicLong()};
+    private final AtomicLong pinnedBytes = new AtomicLong();
     private final LongAdder evicted = new LongAdder();
     private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
 
@@ -118,6 +119,16 @@ public final class MemoryBudget {
     /** Sets the heap for the bodies that the cache is fetching. It is deducted from the limit for connections. */
     public void reserveForCache(long bytes) {
         cacheBytes = bytes;
+    }
+
+    /** Adds to the {@link #pinnedBytes}. */
+    public void addPinned(long bytes) {
+        pinnedBytes.addAndGet(bytes);
+    }
+
+    /** Returns the size of the cached bodies that clients are reading. Once evicted, they count as those clients' memory. */
+    public long pinnedBytes() {
+        return pinnedBytes.get();
     }
 
     /** Sets what runs on an event loop whenever that loop has reported its use of the heap. */

@@ -165,7 +165,8 @@ public final class MemoryLedger {
         }
         boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || libraryBytes > maxLibraryBytes;
         if (chargedBytes > maxChargedBytes) {
-            due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
+            // Only an audit finds the readers of the bodies that the cache has evicted to make room.
+            due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP) - budget.pinnedBytes();
             chargedBytes = 0;
         }
         if (newlyStalledBytes > step(Area.SOCKETS)) {

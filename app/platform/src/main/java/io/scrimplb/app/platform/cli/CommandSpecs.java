@@ -125,7 +125,7 @@ public final class CommandSpecs {
     }
 
     /**
-     * Adds an option whose value may be omitted, as in {@code --cache[=DURATION]}, and returns a supplier of the value.
+     * Adds an option whose value may be omitted, as in {@code --cache[=TIME]}, and returns a supplier of the value.
      *
      * @param implied the value if none is given
      * @param isValue tells whether the word after the option is its value, and not another argument. It is not asked

@@ -84,8 +84,8 @@ final class AddOptions {
         cache = CommandSpecs.optionalValue(
                 spec,
                 "--" + CACHE,
-                "DURATION",
-                "Caches responses; for DURATION if they state no lifetime",
+                "TIME",
+                "Caches responses; for TIME if they state no lifetime",
                 "true",
                 CACHE_VALUE.asMatchPredicate());
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");

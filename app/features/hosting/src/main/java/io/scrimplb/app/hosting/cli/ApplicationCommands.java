@@ -72,7 +72,6 @@ public final class ApplicationCommands {
                 "",
                 "Examples:  scrimp add blog=3000,blog.example.com",
                 "           scrimp add blog --password anna --protected-paths /admin",
-                "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
                 "Saves a file in apps.d (exit code 0), then checks target, DNS and certificate.",
