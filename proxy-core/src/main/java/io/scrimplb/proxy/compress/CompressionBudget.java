@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.compress;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -17,6 +19,12 @@ final class CompressionBudget {
      */
     static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** With more than this saved, the work is timed by the wall clock, which needs no system call. */
+    private static final long PLENTY_NANOS = BURST_NANOS / 2;
+
+    /** The most that one wall-clock measurement can cost. It is too little to use up {@code PLENTY_NANOS}. */
+    private static final long MAX_ESTIMATE_NANOS = PLENTY_NANOS / 2;
+
     private final LongSupplier memoryLimit;
     private long savedNanos = BURST_NANOS;
     private long updatedNanos;
@@ -31,6 +39,28 @@ final class CompressionBudget {
     boolean hasTime(long nowNanos) {
         refill(nowNanos);
         return savedNanos > 0;
+    }
+
+    /**
+     * Runs an encoder call and charges its cost. The wall clock also counts garbage collection and the time of other
+     * processes, so only the thread's CPU time can exhaust the budget.
+     */
+    void charge(Runnable work) {
+        charge(work, System::nanoTime, CompressionBudget::threadCpuNanos);
+    }
+
+    void charge(Runnable work, LongSupplier wallClock, LongSupplier cpuClock) {
+        boolean estimated = savedNanos > PLENTY_NANOS;
+        long start = (estimated ? wallClock : cpuClock).getAsLong();
+        work.run();
+        long now = wallClock.getAsLong();
+        spend(estimated ? Math.min(now - start, MAX_ESTIMATE_NANOS) : cpuClock.getAsLong() - start, now);
+    }
+
+    private static long threadCpuNanos() {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long nanos = threads.isCurrentThreadCpuTimeSupported() ? threads.getCurrentThreadCpuTime() : -1;
+        return nanos < 0 ? System.nanoTime() : nanos;
     }
 
     void spend(long nanos, long nowNanos) {

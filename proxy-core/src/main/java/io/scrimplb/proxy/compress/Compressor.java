@@ -10,14 +10,6 @@ import java.util.function.Consumer;
  */
 final class Compressor implements BodyTransformer {
 
-    /**
-     * The time charged for an encoder call is capped, so that a garbage collection pause cannot use up the compression
-     * budget. The cap is this base amount plus an allowance for each input byte.
-     */
-    private static final long MAX_NANOS_PER_CALL = 2_000_000;
-
-    private static final long MAX_NANOS_PER_BYTE = 100;
-
     private final ContentCoding coding;
     private final Encoder encoder;
     private final CompressionBudget budget;
@@ -51,12 +43,11 @@ final class Compressor implements BodyTransformer {
     @Override
     public void transform(ByteBuffer data, Consumer<ByteBuffer> out) {
         while (data.hasRemaining()) {
-            long start = System.nanoTime();
             int length = Math.min(data.remaining(), piece.length);
             data.get(piece, 0, length);
-            encoder.write(piece, length, out);
+            budget.charge(() -> encoder.write(piece, length, out));
             unflushed = true;
-            if (active && !budget.hasTime(charge(start, length))) {
+            if (active && !budget.hasTime(System.nanoTime())) {
                 flush(out);
                 encoder.storeFromNowOn();
                 release();
@@ -67,25 +58,14 @@ final class Compressor implements BodyTransformer {
     @Override
     public void flush(Consumer<ByteBuffer> out) {
         if (active && unflushed) {
-            long start = System.nanoTime();
             unflushed = false;
-            encoder.flush(out);
-            charge(start, 0);
+            budget.charge(() -> encoder.flush(out));
         }
     }
 
     @Override
     public void finish(Consumer<ByteBuffer> out) {
-        long start = System.nanoTime();
-        encoder.finish(out);
-        charge(start, 0);
-    }
-
-    /** Charges the elapsed time to the budget and returns the current time. */
-    private long charge(long startNanos, int bytes) {
-        long now = System.nanoTime();
-        budget.spend(Math.min(now - startNanos, MAX_NANOS_PER_CALL + bytes * MAX_NANOS_PER_BYTE), now);
-        return now;
+        budget.charge(() -> encoder.finish(out));
     }
 
     @Override

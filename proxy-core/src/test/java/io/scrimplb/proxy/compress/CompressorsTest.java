@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.compress;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import com.github.luben.zstd.ZstdInputStream;
 import java.io.ByteArrayInputStream;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
@@ -101,6 +103,23 @@ final class CompressorsTest {
     void nothingIsCompressedWhileConnectionsNeedTheMemory() {
         assertThat(new Compressors(new CompressionBudget(() -> PLENTY, System.nanoTime()), () -> true).open(BOTH, -1))
                 .isNull();
+    }
+
+    /** Each call takes the given time on the wall clock, and a percentage of that on the CPU. */
+    @ParameterizedTest
+    @CsvSource({"3, 10, true", "5000, 10, true", "3, 45, true", "3, 100, false"})
+    void onlyCpuTimeUsesUpTheBudget(long callMillis, long cpuPercent, boolean lasts) {
+        CompressionBudget budget = new CompressionBudget(() -> PLENTY, 0);
+        AtomicLong now = new AtomicLong();
+        for (int call = 0; call < 2_000 && budget.hasTime(now.get()); call++) {
+            budget.charge(() -> now.addAndGet(callMillis * MILLISECOND), now::get, () -> now.get() * cpuPercent / 100);
+        }
+        assertThat(budget.hasTime(now.get())).isEqualTo(lasts);
+    }
+
+    @Test
+    void theCpuClockIsNotReadWhileMostOfTheBudgetIsLeft() {
+        new CompressionBudget(() -> PLENTY, 0).charge(() -> {}, () -> 0, () -> fail("this is a system call"));
     }
 
     /** Compresses whenever the budget allows, for some simulated time. Returns the milliseconds that it got. */
