@@ -6,6 +6,8 @@ import io.scrimplb.app.hosting.catalogue.HostingProblem;
 import io.scrimplb.app.hosting.config.DockerConfig;
 import io.scrimplb.app.hosting.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
+import io.scrimplb.app.hosting.containers.TraefikRule.Coverage;
+import io.scrimplb.app.hosting.containers.TraefikRule.Reach;
 import io.scrimplb.app.hosting.containers.engine.Container;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Installation;
@@ -22,9 +24,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -108,9 +113,22 @@ final class TraefikLabels {
 
     private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp|udp)\\.routers\\.[^.]+\\.(.+)");
 
-    record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
+    private static final Pattern RULE_LABEL = Pattern.compile("(?i)traefik\\.http\\.routers\\.[^.]+\\.rule");
+
+    /** Routers are compared in pairs, so {@code tls} and {@code priority} are derived from the keys only once. */
+    record Router(
+            String name,
+            Map<String, String> keys,
+            TraefikRule rule,
+            TraefikMiddlewares middlewares,
+            boolean tls,
+            long priority) {
+        Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
+            this(name, keys, rule, middlewares, usesTls(keys), priorityOf(keys));
+        }
+
         /** Returns Traefik's priority, which by default is the length of the rule. */
-        long priority() {
+        private static long priorityOf(Map<String, String> keys) {
             String written = keys.getOrDefault("priority", "");
             return written.matches("-?[1-9][0-9]{0,17}")
                     ? Long.parseLong(written)
@@ -123,26 +141,26 @@ final class TraefikLabels {
 
         /** Returns whether Traefik may prefer this router for a request that {@code other} matches too. */
         boolean mayWinOver(Router other) {
-            return priority() >= other.priority() || (usesTls(keys) && !usesTls(other.keys));
+            return priority() >= other.priority() || (tls && !other.tls);
         }
 
         /** Returns whether Traefik is certain to prefer this router for a request that {@code other} matches too. */
         boolean winsOver(Router other) {
-            boolean sameScheme = usesTls(keys)
-                    || !usesTls(other.keys)
+            boolean sameScheme = tls
+                    || !other.tls
                     || (!keys.containsKey("entrypoints")
                             && other.keys.keySet().stream().noneMatch(key -> key.startsWith("tls")));
             return sameScheme && !onlyRedirects() && priority() > other.priority();
         }
 
         boolean onlyRedirects() {
-            return middlewares.redirects() && !usesTls(keys);
+            return middlewares.redirects() && !tls;
         }
 
         /** Returns whether this is the HTTP router of a pair, and {@code other} can safely serve in its place. */
         boolean yieldsTo(Router other) {
-            return !usesTls(keys)
-                    && usesTls(other.keys)
+            return !tls
+                    && other.tls
                     && other.rule.includes(rule)
                     && other.hasProtectionOf(this)
                     && !middlewares.filters().equals(other.middlewares.filters());
@@ -160,7 +178,10 @@ final class TraefikLabels {
      */
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
-    private final List<String> refusals = new ArrayList<>();
+    /** The names of all labels, in lower case. */
+    private final NavigableSet<String> labelNames = new TreeSet<>();
+
+    private final Set<String> refusals = new LinkedHashSet<>();
 
     /** The labels that belong to no HTTP router, service or middleware. */
     private final Map<String, String> unknown = new TreeMap<>();
@@ -183,12 +204,16 @@ final class TraefikLabels {
     /** The routers that redirect to HTTPS, whether or not they become routes. */
     private final List<Router> redirects = new ArrayList<>();
 
+    /** The result of {@link #service} for each router's name. */
+    private final Map<String, Map<String, String>> services = new HashMap<>();
+
     TraefikLabels(Container container) {
         this.container = container;
         this.advice = new TraefikLabelAdvice(container);
         Map<String, String> labels = new TreeMap<>();
         container.labels().forEach((label, value) -> {
             String name = label.toLowerCase(Locale.ROOT);
+            labelNames.add(name);
             String earlier = labels.putIfAbsent(name, value.strip());
             if (earlier != null && !earlier.equals(value.strip())) {
                 // No label with this name is supported, so whatever depends on the ambiguous label is refused.
@@ -220,11 +245,11 @@ final class TraefikLabels {
     private void refuseUnknownLabels(DockerConfig config, Shared shared) {
         boolean hasWebsites = !all("routers").isEmpty() || !all("services").isEmpty();
         Set<String> protocols = new HashSet<>();
+        Map<String, String> inventedLabels = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        inventedLabels().forEach(label -> inventedLabels.putIfAbsent(label, label));
         unknown.forEach((label, value) -> {
             String protocol = label.split("\\.", -1)[1];
-            Optional<String> invented = inventedLabels().stream()
-                    .filter((label + "=" + value)::equalsIgnoreCase)
-                    .findFirst();
+            Optional<String> invented = Optional.ofNullable(inventedLabels.get(label + "=" + value));
             if (protocol.equals("tcp") || protocol.equals("udp")) {
                 if (protocols.add(protocol)) {
                     refuse(label, value, advice.forPort(protocol, hasWebsites));
@@ -317,9 +342,9 @@ final class TraefikLabels {
      * @param published the domains at which the container would be served
      */
     Optional<String> restriction(DockerConfig config, Shared shared, List<String> published) {
+        Predicate<String> leavesOpen = leavesOpen(Set.copyOf(published));
         return container.labels().entrySet().stream()
-                .filter(label -> !label.getKey().matches("(?i)traefik\\.http\\.routers\\.[^.]+\\.rule")
-                        || !leavesOpen(label.getValue(), published))
+                .filter(label -> !RULE_LABEL.matcher(label.getKey()).matches() || !leavesOpen.test(label.getValue()))
                 .filter(label -> restricts(
                         label.getKey().toLowerCase(Locale.ROOT),
                         label.getValue().strip(),
@@ -388,13 +413,14 @@ final class TraefikLabels {
     private boolean isOwnService(String protocol, String written) {
         String name = DockerConfig.traefikName(written);
         String prefix = PREFIX + protocol + ".services.";
-        List<String> labels = container.labels().keySet().stream()
-                .map(label -> label.toLowerCase(Locale.ROOT))
-                .filter(label -> label.startsWith(prefix))
-                .toList();
-        return labels.isEmpty()
-                ? name.equals(defaultServiceName())
-                : labels.stream().anyMatch(label -> label.startsWith(prefix + name + "."));
+        return hasLabelStartingWith(prefix)
+                ? hasLabelStartingWith(prefix + name + ".")
+                : name.equals(defaultServiceName());
+    }
+
+    private boolean hasLabelStartingWith(String prefix) {
+        String next = labelNames.ceiling(prefix);
+        return next != null && next.startsWith(prefix);
     }
 
     private String defaultServiceName() {
@@ -414,19 +440,25 @@ final class TraefikLabels {
     }
 
     /**
-     * Returns whether a rule keeps no request from these domains. A domain that no router serves in full may be the new
-     * name of a restricted one.
+     * Returns a test of whether a rule keeps no request from these domains. A domain that no router serves in full may be
+     * the new name of a restricted one.
      */
-    private boolean leavesOpen(String rule, List<String> domains) {
-        return !domains.isEmpty()
-                && domains.stream().allMatch(domain -> switch (TraefikRule.coverage(rule, domain)) {
-                    case ALL -> true;
-                    case SOME -> false;
-                    case NONE ->
-                        all("routers").values().stream()
-                                .anyMatch(router -> TraefikRule.coverage(router.getOrDefault("rule", ""), domain)
-                                        == TraefikRule.Coverage.ALL);
-                });
+    private Predicate<String> leavesOpen(Set<String> domains) {
+        if (domains.isEmpty() || domains.stream().anyMatch(domain -> domain.startsWith("*"))) {
+            return rule -> false;
+        }
+        Set<String> unserved = new LinkedHashSet<>(domains);
+        for (Map<String, String> router : all("routers").values()) {
+            TraefikRule.reach(router.getOrDefault("rule", ""))
+                    .select(Coverage.ALL, unserved)
+                    .toList()
+                    .forEach(unserved::remove);
+        }
+        return rule -> {
+            Reach reach = TraefikRule.reach(rule);
+            return reach.select(Coverage.SOME, domains).findAny().isEmpty()
+                    && reach.select(Coverage.NONE, unserved).findAny().isEmpty();
+        };
     }
 
     /** A label may restrict access unless it is known not to. */
@@ -558,7 +590,11 @@ final class TraefikLabels {
                     router -> router.onlyRedirects() && !router.middlewares().hasPrivateEntryPoint());
         }
         // The entry point itself may redirect, so the HTTP router of a pair is not served without the HTTPS router.
-        routers.removeIf(router -> unserved.stream().anyMatch(other -> isHttpHalf(router, other)));
+        for (Map<String, String> other : unserved) {
+            boolean tls = usesTls(other);
+            TraefikRule.parse(other.getOrDefault("rule", ""))
+                    .ifPresent(rule -> routers.removeIf(router -> isHttpHalf(router, rule, tls)));
+        }
         List<Router> all = List.copyOf(routers);
         routers.removeIf(router -> all.stream()
                 .anyMatch(
@@ -572,7 +608,7 @@ final class TraefikLabels {
                 refuseUnknownEntryPoint();
             }
         }
-        return new Translation(applications(), refusals, missingSettings());
+        return new Translation(applications(), List.copyOf(refusals), missingSettings());
     }
 
     /** Returns the routers that {@link #translate} has turned into routes. */
@@ -589,16 +625,22 @@ final class TraefikLabels {
         // A Traefik site often has a second router with the same rule that redirects to HTTPS. Sort such routers last,
         // so that they are skipped as duplicates.
         routers.sort(Comparator.comparing(router -> router.middlewares().redirects()));
+        Optional<Router> firstRedirect =
+                routers.stream().flatMap(router -> redirectOf(router).stream()).findFirst();
         for (Router router : routers) {
             TraefikRule rule = router.rule();
             if (served.add(router.rule()) || !router.middlewares().redirects()) {
-                Map<String, String> application = service(router);
+                Map<String, String> application = new HashMap<>(service(router));
                 application.put("paths", String.join(",", rule.paths()));
                 if (rule.domains().isEmpty()) {
                     // This keeps the routers for all hosts in an application of their own.
                     application.put("domains", "");
                 }
-                if (redirectsTemporarily(router)) {
+                // A router that no redirect matches follows the others, so that they can remain one application.
+                if (redirectOf(router)
+                        .or(() -> firstRedirect)
+                        .filter(redirect -> redirect.middlewares().hasTemporaryRedirect())
+                        .isPresent()) {
                     application.put("temporary-redirect", "true");
                 }
                 int number = FIRST_FILTER;
@@ -622,20 +664,11 @@ final class TraefikLabels {
         return applications;
     }
 
-    /**
-     * Returns whether Traefik redirects a router's HTTP requests temporarily. A router that no redirect matches follows
-     * the container's other routers, so that they can remain one application.
-     */
-    private boolean redirectsTemporarily(Router router) {
-        return Stream.concat(Stream.of(router), routers.stream())
-                .flatMap(target -> redirects.stream()
-                        .filter(redirect -> target.rule().hasRouteWithin(redirect.rule()))
-                        .max(Comparator.comparing((Router redirect) -> !usesTls(redirect.keys()))
-                                .thenComparingLong(Router::priority))
-                        .stream())
-                .findFirst()
-                .filter(redirect -> redirect.middlewares().hasTemporaryRedirect())
-                .isPresent();
+    /** Returns the router with which Traefik redirects the HTTP requests for {@code target}. */
+    private Optional<Router> redirectOf(Router target) {
+        return redirects.stream()
+                .filter(redirect -> target.rule().hasRouteWithin(redirect.rule()))
+                .max(Comparator.comparing((Router redirect) -> !redirect.tls()).thenComparingLong(Router::priority));
     }
 
     /**
@@ -646,14 +679,15 @@ final class TraefikLabels {
     private List<Map<String, String>> filters(Router router) {
         List<Map<String, String>> filters = new ArrayList<>(router.middlewares().protection());
         for (Router other : routers) {
-            if (router.hasProtectionOf(other) || !other.mayWinOver(router)) {
+            List<Map<String, String>> conditions = other.rule().conditionsWithin(router.rule());
+            if (conditions.isEmpty() || router.hasProtectionOf(other) || !other.mayWinOver(router)) {
                 continue;
             }
             List<Map<String, String>> missing =
                     new ArrayList<>(other.middlewares().protection());
             missing.removeIf(router.middlewares()::enforces);
             missing.addAll(other.middlewares().requestHeaders());
-            for (Map<String, String> condition : other.rule().conditionsWithin(router.rule())) {
+            for (Map<String, String> condition : conditions) {
                 for (Map<String, String> filter : missing) {
                     Map<String, String> conditional = new HashMap<>(filter);
                     conditional.remove("when");
@@ -762,22 +796,20 @@ final class TraefikLabels {
      * the other router's protection.
      */
     private static boolean redirectsTo(Router router, Router other) {
-        return router.onlyRedirects() && usesTls(other.keys()) && !router.hasProtectionOf(other);
+        return router.onlyRedirects() && other.tls() && !router.hasProtectionOf(other);
     }
 
-    private static boolean isHttpHalf(Router router, Map<String, String> other) {
-        return !usesTls(router.keys())
-                && (usesTls(other) || TraefikEntryPoints.CONVENTIONAL.containsAll(entryPoints(router.keys())))
-                && TraefikRule.parse(other.getOrDefault("rule", ""))
-                        .filter(router.rule()::sharesRouteWith)
-                        .isPresent();
+    private static boolean isHttpHalf(Router router, TraefikRule otherRule, boolean otherUsesTls) {
+        return !router.tls()
+                && router.rule().sharesRouteWith(otherRule)
+                && (otherUsesTls || TraefikEntryPoints.CONVENTIONAL.containsAll(entryPoints(router.keys())));
     }
 
     /** Returns whether {@code other} serves the routes of a private router on a public HTTPS entry point. */
     private boolean isAlsoPublic(Router router, Router other) {
         return router.middlewares().hasPrivateEntryPoint()
                 && !other.middlewares().hasPrivateEntryPoint()
-                && usesTls(other.keys())
+                && other.tls()
                 && other.rule().includes(router.rule())
                 && service(router).equals(service(other));
     }
@@ -786,8 +818,8 @@ final class TraefikLabels {
     private void checkOverlap(Router router, Router other) {
         boolean ambiguous = router.rule().sharesRouteWith(other.rule())
                 && !router.middlewares().filters().equals(other.middlewares().filters());
-        boolean bypasses = !router.hasProtectionOf(other)
-                && router.rule().takesRequestsFrom(other.rule())
+        boolean bypasses = router.rule().takesRequestsFrom(other.rule())
+                && !router.hasProtectionOf(other)
                 && other.mayWinOver(router);
         if (ambiguous || bypasses) {
             refusals.add("the routers "
@@ -840,6 +872,10 @@ final class TraefikLabels {
      * Translates a router's service into Scrimp LB labels. As in Traefik, the port defaults to the lowest exposed port.
      */
     private Map<String, String> service(Router router) {
+        return services.computeIfAbsent(router.name(), name -> translateService(router));
+    }
+
+    private Map<String, String> translateService(Router router) {
         List<String> named = serviceNames(router.keys());
         if (named.size() > 1 || !named.stream().allMatch(service -> isOwnService("http", service))) {
             refuseRouterKey(router.name(), "service", router.keys().getOrDefault("service", ""));
@@ -898,9 +934,8 @@ final class TraefikLabels {
         Map<String, String> keys = keys("routers", name);
         String rule = keys.getOrDefault("rule", "");
         // A plain HTTP router may only redirect, and must not take the place of an HTTPS router.
-        List<Router> siblings = routers.stream()
-                .filter(other -> usesTls(other.keys()) || !usesTls(keys))
-                .toList();
+        List<Router> siblings =
+                routers.stream().filter(other -> other.tls() || !usesTls(keys)).toList();
         boolean restricted = keys.containsKey("middlewares") || !TraefikEntryPoints.isPublic(entryPoints(keys), config);
         String remedy = advice.forRule(
                 rule, siblings, other -> serviceNames(other.keys()).equals(serviceNames(keys)), restricted);

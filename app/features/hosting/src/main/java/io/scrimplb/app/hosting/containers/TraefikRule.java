@@ -11,9 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A Traefik router rule that matches every combination of the given domains and paths.
@@ -40,6 +42,35 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         NONE,
         SOME,
         ALL
+    }
+
+    /** A rule's coverage of the lower-case domains that it names, and of all others. */
+    record Reach(Map<String, Coverage> named, Coverage others) {
+        static final Reach DOUBTFUL = new Reach(Map.of(), Coverage.SOME);
+
+        Coverage of(String domain) {
+            return named.getOrDefault(domain, others);
+        }
+
+        /** Returns those of the given domains that have a certain coverage. */
+        Stream<String> select(Coverage coverage, Set<String> domains) {
+            return (others == coverage ? domains : named.keySet())
+                    .stream().filter(domain -> domains.contains(domain) && of(domain) == coverage);
+        }
+
+        private static Reach combine(List<Reach> parts, Function<List<Coverage>, Coverage> choice) {
+            Map<String, Coverage> named = new HashMap<>();
+            for (Reach part : parts) {
+                for (String domain : part.named.keySet()) {
+                    named.put(
+                            domain,
+                            choice.apply(
+                                    parts.stream().map(each -> each.of(domain)).toList()));
+                }
+            }
+            return new Reach(
+                    named, choice.apply(parts.stream().map(Reach::others).toList()));
+        }
     }
 
     static final TraefikRule EVERYTHING = new TraefikRule(Set.of(), Set.of("/"));
@@ -81,31 +112,32 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         return SECRET.matcher(rule).replaceAll("$1(" + QuotedText.MASK + ")");
     }
 
-    /** Evaluates a rule, which need not be supported, for a lower-case domain. In any doubt the result is SOME. */
-    static Coverage coverage(String rule, String domain) {
-        boolean doubtful = rule.length() > MAX_CHARS || rule.contains("\\\"") || domain.startsWith("*");
-        return doubtful ? Coverage.SOME : coverage(rule, domain, 0);
+    /** Evaluates a rule, which need not be supported, for all domains at once. In any doubt the result is SOME. */
+    static Reach reach(String rule) {
+        return rule.length() > MAX_CHARS || rule.contains("\\\"") ? Reach.DOUBTFUL : reach(rule, 0);
     }
 
-    private static Coverage coverage(String rule, String domain, int depth) {
-        List<Coverage> alternatives = new ArrayList<>();
+    private static Reach reach(String rule, int depth) {
+        List<Reach> alternatives = new ArrayList<>();
         for (String alternative : operands(rule, "||")) {
-            alternatives.add(Collections.min(operands(alternative, "&&").stream()
-                    .map(part -> coverageOfOperand(part, domain, depth))
-                    .toList()));
+            List<Reach> parts = operands(alternative, "&&").stream()
+                    .map(part -> reachOfOperand(part, depth))
+                    .toList();
+            alternatives.add(Reach.combine(parts, Collections::min));
         }
-        return Collections.max(alternatives);
+        return Reach.combine(alternatives, Collections::max);
     }
 
-    private static Coverage coverageOfOperand(String operand, String domain, int depth) {
+    private static Reach reachOfOperand(String operand, int depth) {
         if (depth < MAX_DEPTH && operand.startsWith("(") && operand.endsWith(")")) {
-            return coverage(operand.substring(1, operand.length() - 1), domain, depth + 1);
+            return reach(operand.substring(1, operand.length() - 1), depth + 1);
         }
         return parse(operand)
                 .filter(parsed -> parsed.paths.contains("/"))
-                .map(parsed ->
-                        parsed.domains.isEmpty() || parsed.domains.contains(domain) ? Coverage.ALL : Coverage.NONE)
-                .orElse(Coverage.SOME);
+                .map(parsed -> new Reach(
+                        parsed.domains.stream().collect(Collectors.toMap(domain -> domain, domain -> Coverage.ALL)),
+                        parsed.domains.isEmpty() ? Coverage.ALL : Coverage.NONE))
+                .orElse(Reach.DOUBTFUL);
     }
 
     /** Splits a rule at an operator, except within quotes and parentheses. */
@@ -184,7 +216,7 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     }
 
     private boolean covers(String path) {
-        return paths.stream().anyMatch(prefix -> (path + "/").startsWith(prefix.replaceFirst("/?$", "/")));
+        return paths.stream().anyMatch(prefix -> (path + "/").startsWith(prefix.endsWith("/") ? prefix : prefix + "/"));
     }
 
     private boolean hasPathBelow(TraefikRule other) {
