@@ -13,28 +13,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Worker} backed by a real thread and the system clock. */
 final class ThreadWorker implements Worker {
-    /** How long the thread stays alive when no task is scheduled. */
-    private static final long IDLE_SECONDS = 10;
-
     private final String name;
     private final FailureLog failures;
     private final ScheduledThreadPoolExecutor executor;
     private final Set<CompletableFuture<?>> unfinished = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Thread thread;
 
-    ThreadWorker(String name) {
+    ThreadWorker(String name, Duration idle) {
         this.name = name;
         this.failures = new FailureLog(name);
         this.executor = new ScheduledThreadPoolExecutor(1, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
         // Cap the pool at one thread, so that tasks never overlap. With only the core size set, a race can start two
         // threads when an idle thread exits.
         executor.setMaximumPoolSize(1);
-        executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+        executor.setKeepAliveTime(idle.toNanos(), NANOSECONDS);
         executor.allowCoreThreadTimeOut(true);
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

@@ -30,7 +30,12 @@ public interface Worker extends Executor, AutoCloseable {
      * no tasks are scheduled.
      */
     static Worker named(String name) {
-        return new ThreadWorker(name);
+        return named(name, Duration.ofSeconds(10));
+    }
+
+    /** @param idle how long the thread stays alive when no task is scheduled */
+    static Worker named(String name, Duration idle) {
+        return new ThreadWorker(name, idle);
     }
 
     /** Runs a possibly long-blocking task on its own thread. Cancelling the returned future interrupts the task. */

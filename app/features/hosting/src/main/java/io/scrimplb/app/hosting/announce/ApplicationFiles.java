@@ -134,7 +134,7 @@ public final class ApplicationFiles implements ApplicationSource {
 
     /** See {@link ApplicationDirectory#find}. */
     public Optional<ApplicationFile> find(String name) {
-        return source.flatMap(files -> files.directory().find(name));
+        return source.flatMap(files -> files.find(name));
     }
 
     /** See {@link ApplicationDirectory#file}. */

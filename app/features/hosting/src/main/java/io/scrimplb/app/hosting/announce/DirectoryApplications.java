@@ -108,6 +108,10 @@ final class DirectoryApplications implements ApplicationSource {
         }
     }
 
+    Optional<ApplicationFile> find(String name) {
+        return watcher.map(running -> running.find(name)).orElseGet(() -> directory.find(name));
+    }
+
     void rescan() {
         watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);
     }

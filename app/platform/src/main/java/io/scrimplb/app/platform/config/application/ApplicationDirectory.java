@@ -43,9 +43,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or
@@ -83,6 +85,7 @@ public final class ApplicationDirectory {
     private final Path directory;
     private final Supplier<AllowedDirs> allowedDirs;
     private final List<String> allowedUnits;
+    private final SourceFile.Opener opener;
 
     /**
      * Creates an instance.
@@ -96,7 +99,13 @@ public final class ApplicationDirectory {
     }
 
     public ApplicationDirectory(Path directory, Supplier<AllowedDirs> allowedDirs, List<String> allowedUnits) {
+        this(directory, allowedDirs, allowedUnits, file -> ContainedFile.open(directory, file, MAX_FILE_BYTES));
+    }
+
+    ApplicationDirectory(
+            Path directory, Supplier<AllowedDirs> allowedDirs, List<String> allowedUnits, SourceFile.Opener opener) {
         this.directory = directory;
+        this.opener = opener;
         this.allowedDirs = allowedDirs;
         this.allowedUnits = List.copyOf(allowedUnits);
     }
@@ -173,6 +182,11 @@ public final class ApplicationDirectory {
             return new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of());
         }
 
+        boolean defines(String name) {
+            return applications.stream()
+                    .anyMatch(located -> located.application().name().equals(name));
+        }
+
         FileReading withoutText() {
             return new FileReading(file, "", named, applications, problems, warnings, closed);
         }
@@ -238,22 +252,24 @@ public final class ApplicationDirectory {
     /** Reads all files. Skips invalid ones and reports them as problems. */
     public Reading read() {
         Listing listing = list();
-        List<FileReading> readings =
-                listing.files().values().stream().map(this::read).toList();
-        return combine(readings, listing.problems(), listing.warnings());
+        return combine(read(listing.files().values()).toList(), listing.problems(), listing.warnings());
     }
 
     /**
      * Returns the file that defines the named application. If no file contains a valid definition, returns an invalid
-     * file whose name or content shows that it was meant to define the application. Each call reads the files from
-     * disk.
+     * file whose name or content shows that it was meant to define the application. Each call reads all files from
+     * disk, so a running process uses {@link ApplicationDirectoryWatcher#find} instead.
      */
     public Optional<ApplicationFile> find(String name) {
+        return find(name, file -> true);
+    }
+
+    /** @param candidate selects the files that are worth reading */
+    Optional<ApplicationFile> find(String name, Predicate<Path> candidate) {
         Optional<ApplicationFile> invalid = Optional.empty();
-        for (Path path : list().files().values()) {
+        for (Path path : list().files().values().stream().filter(candidate).toList()) {
             FileReading reading = read(path);
-            if (reading.applications().stream()
-                    .anyMatch(located -> located.application().name().equals(name))) {
+            if (reading.defines(name)) {
                 return Optional.of(new ApplicationFile(this, reading));
             }
             boolean meant = defaultName(path).equals(Optional.of(name))
@@ -306,8 +322,8 @@ public final class ApplicationDirectory {
 
     /** Reads all files, including the invalid ones. */
     public List<ApplicationFile> files() {
-        return list().files().values().stream()
-                .map(path -> new ApplicationFile(this, read(path)))
+        return read(list().files().values())
+                .map(reading -> new ApplicationFile(this, reading))
                 .toList();
     }
 
@@ -359,10 +375,10 @@ public final class ApplicationDirectory {
      * Drops the files that exceed the total size limit. Files are counted in name order, so the result is
      * deterministic.
      */
-    private void dropBeyondLimit(Map<String, Path> files, ProblemList problems) throws IOException {
+    private void dropBeyondLimit(Map<String, Path> files, ProblemList problems) {
         long bytes = 0;
         for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
-            long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
+            long size = Math.max(0, FileStamp.of(file.getValue()).size());
             // An oversized file will be rejected anyway, so do not count it toward the total.
             bytes += size > MAX_FILE_BYTES ? 0 : size;
             if (bytes > MAX_BYTES) {
@@ -387,21 +403,23 @@ public final class ApplicationDirectory {
 
     /** Reads a file with its modification time, for a check that serves nothing. */
     FileReading read(Path file) {
-        return read(file, new FileTimes(Optional.empty(), ""));
+        return read(List.of(file)).findFirst().orElseThrow();
     }
 
-    FileReading read(Path file, FileTimes times) {
+    private Stream<FileReading> read(Collection<Path> files) {
+        var times = new FileTimes(Optional.empty(), "");
+        AllowedDirs allowed = allowedDirs();
+        return files.stream().map(file -> read(file, times, allowed));
+    }
+
+    FileReading read(Path file, FileTimes times, AllowedDirs allowed) {
         // The time is read first, so that old content never gets the time of a later edit.
         long modifiedMillis = FileStamp.of(file).modified().toMillis();
         ProblemList problems = new ProblemList();
-        Optional<String> text = SourceFile.read(
-                file,
-                it -> ContainedFile.open(directory, it, MAX_FILE_BYTES),
-                new ValueOrigin.InFile(file.toString(), 0, 0),
-                "",
-                problems);
+        Optional<String> text =
+                SourceFile.read(file, opener, new ValueOrigin.InFile(file.toString(), 0, 0), "", problems);
         long timeMillis = text.isPresent() ? times.timeOf(file, modifiedMillis) : modifiedMillis;
-        return read(file, text, timeMillis, allowedDirs(), problems);
+        return read(file, text, timeMillis, allowed, problems);
     }
 
     /** Parses the given text as if it were the content of the file. */

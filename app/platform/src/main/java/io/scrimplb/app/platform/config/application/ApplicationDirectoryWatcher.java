@@ -123,6 +123,11 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         last = reading;
     }
 
+    /** Like {@link ApplicationDirectory#find}, but reads only the application's own file and those that have changed. */
+    public synchronized Optional<ApplicationFile> find(String name) {
+        return scan.find(name);
+    }
+
     /** Saves files and scans the directory. No scan comes between them, so the consumer gets them all at once. */
     public synchronized void save(List<ApplicationFile> files) throws IOException {
         for (ApplicationFile file : files) {

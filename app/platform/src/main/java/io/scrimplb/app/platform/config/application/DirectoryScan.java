@@ -1,5 +1,6 @@
 package io.scrimplb.app.platform.config.application;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -100,7 +101,21 @@ final class DirectoryScan {
      *     already been reported
      */
     private record KnownFile(
-            List<FileStamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
+            List<FileStamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {
+        /**
+         * Returns whether reading the file would give {@code latest} again. An invalid file is always reread, because
+         * the operator may have fixed the error by changing a different, referenced file.
+         */
+        boolean isUpToDate(List<FileStamp> present, Instant now) {
+            return latest.problems().isEmpty()
+                    && stamps.equals(present)
+                    && present.stream()
+                            .allMatch(stamp -> Duration.between(stamp.modified().toInstant(), now)
+                                            .abs()
+                                            .compareTo(TIME_PRECISION)
+                                    >= 0);
+        }
+    }
 
     /**
      * Scans the directory. The first scan reports invalid files immediately. Later scans report an invalid file only
@@ -154,8 +169,10 @@ final class DirectoryScan {
         missingSince = Optional.empty();
         // If the directory cannot be listed, keep all known files.
         Map<String, KnownFile> next = listing.complete() ? new TreeMap<>() : new TreeMap<>(known);
+        AllowedDirs allowed = directory.allowedDirs();
         listing.files()
-                .forEach((name, file) -> next.put(name, scanFile(file, Optional.ofNullable(known.get(name)), now)));
+                .forEach((name, file) ->
+                        next.put(name, scanFile(file, Optional.ofNullable(known.get(name)), allowed, now)));
         known = next;
         forgetTextsBeyondLimit();
         first = false;
@@ -250,19 +267,25 @@ final class DirectoryScan {
         return unsettled;
     }
 
-    private KnownFile scanFile(Path file, Optional<KnownFile> before, Instant now) {
+    /** Like {@link ApplicationDirectory#find}, but skips the unchanged files that define only other applications. */
+    Optional<ApplicationFile> find(String name) {
+        Instant now = clock.instant();
+        return directory.find(name, file -> {
+            KnownFile before = known.get(String.valueOf(file.getFileName()));
+            return before == null
+                    || before.latest().defines(name)
+                    || !before.isUpToDate(stamps(file, before.latest().named()), now);
+        });
+    }
+
+    private KnownFile scanFile(Path file, Optional<KnownFile> before, AllowedDirs allowed, Instant now) {
         List<Path> named = before.map(known -> known.latest().named()).orElse(List.of());
         List<FileStamp> stamps = stamps(file, named);
+        if (before.isPresent() && before.get().isUpToDate(stamps, now)) {
+            return before.get();
+        }
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
-        boolean maybeChanged = stamps.stream()
-                .anyMatch(stamp -> Duration.between(stamp.modified().toInstant(), now)
-                                .abs()
-                                .compareTo(TIME_PRECISION)
-                        < 0);
-        // Always reread an invalid file. The operator may have fixed the error by changing a different, referenced
-        // file.
-        boolean good = before.isPresent() && before.get().latest().problems().isEmpty();
-        FileReading latest = same && good && !maybeChanged ? before.get().latest() : directory.read(file, times);
+        FileReading latest = directory.read(file, times, allowed);
         if (!latest.named().equals(named)) {
             stamps = stamps(file, latest.named());
         }

@@ -5,14 +5,17 @@ import io.scrimplb.io.TimeLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.Deque;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs file reads and name lookups with a timeout. Each operation gets its own thread, which is abandoned on timeout.
+ * Runs file reads and name lookups with a timeout. Each operation has a thread to itself, which is abandoned on timeout.
  *
  * <p>File reads need a timeout because a path may turn out to be a named pipe, and opening one can block forever.
  * Checking the file type first would not be enough, because the file could be swapped for a pipe after the check.
@@ -24,8 +27,14 @@ public final class TimeLimitedReader {
      */
     public static final TimeLimitedReader FILES = new TimeLimitedReader(Duration.ofSeconds(5), 16);
 
+    /** How long a thread waits for another read. The files of a directory are read in quick succession. */
+    private static final Duration IDLE = Duration.ofMillis(200);
+
     private final Duration limit;
     private final Semaphore threads;
+
+    /** The workers whose reads have ended, most recent first. */
+    private final Deque<Worker> idle = new ConcurrentLinkedDeque<>();
 
     /**
      * Creates a reader.
@@ -39,7 +48,7 @@ public final class TimeLimitedReader {
     }
 
     /**
-     * Runs the task on its own thread and returns the result.
+     * Runs the task on another thread and returns the result.
      *
      * @throws IOException if the task throws it or times out
      */
@@ -49,12 +58,14 @@ public final class TimeLimitedReader {
                     "too many other file reads are blocked; look for configured files that are pipes or on an"
                             + " unreachable network drive, remove them, and restart Scrimp LB");
         }
+        Worker worker = Objects.requireNonNullElseGet(idle.poll(), () -> Worker.named("blocking-read", IDLE));
         Future<T> task;
         try {
-            task = Worker.callOnce("blocking-read", () -> {
+            task = worker.submit(() -> {
                 try {
                     return reading.call();
                 } finally {
+                    idle.push(worker);
                     threads.release();
                 }
             });

@@ -2,6 +2,7 @@ package io.scrimplb.app.platform.config.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +49,52 @@ class DirectoryScanTest {
     @BeforeEach
     void scanned() {
         scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, Map.of(), times);
+    }
+
+    @Test
+    void readsOnlyTheFileThatAChangeConcerns() throws Exception {
+        List<String> reads = new ArrayList<>();
+        scan = new DirectoryScan(
+                new ApplicationDirectory(directory, () -> AllowedDirs.ANY, List.of(), file -> {
+                    reads.add(String.valueOf(file.getFileName()));
+                    return Files.newInputStream(file);
+                }),
+                clock,
+                Map.of(),
+                times);
+        for (String name : List.of("a", "b", "c")) {
+            Files.writeString(directory.resolve(name + ".yaml"), "port: 1");
+        }
+        clock.advance(Duration.ofMinutes(1));
+        scan.scan();
+        reads.clear();
+
+        assertThat(scan.find("new")).isEmpty();
+        assertThat(reads).isEmpty();
+
+        Files.writeString(directory.resolve("new.yaml"), "port: 2");
+        assertThat(ports(scan.scan())).containsExactly(1, 1, 1, 2);
+        assertThat(reads).containsExactly("new.yaml");
+
+        scan.find("c").orElseThrow().deleted().save();
+        assertThat(ports(scan.scan())).containsExactly(1, 1, 2);
+        assertThat(reads).containsExactly("new.yaml", "c.yaml");
+    }
+
+    @Test
+    void findsAnApplicationThatHasMovedOrBrokenSinceTheLastScan() throws Exception {
+        Path first = Files.writeString(directory.resolve("a.yaml"), "{name: shop, port: 1}");
+        Path second = Files.writeString(directory.resolve("b.yaml"), "{name: blog, port: 2}");
+        clock.advance(Duration.ofMinutes(1));
+        scan.scan();
+
+        Files.writeString(first, "{port: many}");
+        Files.writeString(second, "{name: shop, port: 22}");
+        Path third = Files.writeString(directory.resolve("c.yaml"), "{name: blog, port: 3}");
+
+        assertThat(scan.find("a")).map(ApplicationFile::path).contains(first);
+        assertThat(scan.find("shop")).map(ApplicationFile::path).contains(second);
+        assertThat(scan.find("blog")).map(ApplicationFile::path).contains(third);
     }
 
     @Test

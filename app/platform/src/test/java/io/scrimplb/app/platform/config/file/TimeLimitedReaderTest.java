@@ -13,6 +13,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +53,17 @@ class TimeLimitedReaderTest {
             out.write('x');
         }
         Awaitility.await().ignoreExceptions().until(() -> files.read(() -> true));
+    }
+
+    @Test
+    void startsNoThreadForEachRead() throws Exception {
+        TimeLimitedReader files = new TimeLimitedReader(NEVER, 16);
+        Set<Thread> threads = new HashSet<>();
+        for (int i = 0; i < 100; i++) {
+            threads.add(files.read(Thread::currentThread));
+        }
+        // A pause of the machine may let an idle thread end.
+        assertThat(threads).hasSizeLessThan(10);
     }
 
     @Test
